@@ -29,6 +29,10 @@ QUICK = (
     "attempt-duplicate",
     "job-attempt",
     "job-progress",
+    "result-*",
+    "error-bad-backoff",
+    "drain-warning",
+    "gateway-frozen",
     "handle-*",
     "steps-*",
 )

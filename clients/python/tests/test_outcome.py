@@ -75,12 +75,32 @@ def test_a_failure_says_what_was_raised() -> None:
     assert text_of(error) == "The card was not charged. Cause: the port is closed"
 
 
-@pytest.mark.parametrize("error", [BpmnError("A", variables={"at": object()}), ValueError("x")])
-def test_an_error_that_cannot_be_reported_still_fails_the_job(error: Exception) -> None:
-    failure = of_error(error, 3, lambda _: 1 / 0)
+def test_an_error_that_cannot_be_reported_still_fails_the_job() -> None:
+    failure = of_error(BpmnError("A", variables={"at": object()}), 3, default_backoff)
     assert isinstance(failure, Failed)
     assert failure.retries == 0
     assert "could not be reported" in failure.message
+
+
+@pytest.mark.parametrize("wait", [float("nan"), float("inf"), -1, "120", ZeroDivisionError()])
+def test_an_unusable_backoff_is_ignored(wait: Any, caplog: pytest.LogCaptureFixture) -> None:
+    def policy(_: int) -> Any:
+        if isinstance(wait, Exception):
+            raise wait
+        return wait
+
+    asked = of_error(RetryableError("x", backoff=wait), 3, default_backoff)
+    for failure in (asked, of_error(ValueError("x"), 3, policy)):
+        assert isinstance(failure, Failed)
+        assert (failure.retries, failure.backoff_ms, failure.message) == (2, 10_000, "x")
+    assert [vars(line)["code"] for line in caplog.records] == ["worker-backoff-ignored"] * 2
+
+
+@pytest.mark.parametrize(("given", "left"), [(2**40, 2**31 - 1), (-3, 0), (1.5, 2), ("7", 2)])
+def test_retries_are_what_the_wire_takes(given: Any, left: int) -> None:
+    failure = of_error(RetryableError("x", retries=given, backoff=1e300), 3, default_backoff)
+    assert isinstance(failure, Failed)
+    assert (failure.retries, failure.message) == (left, "x")
 
 
 def test_the_fields_of_log_events_never_clash_with_those_of_the_library() -> None:

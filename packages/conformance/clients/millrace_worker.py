@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import json
+import logging
 import os
 import sys
 import time
@@ -228,6 +229,15 @@ async def report_call(call: str, address: str, key: int, ms: int, **_: object) -
             return f"incident {error.incident.key}" if error.incident else ends.get(error.code, str(error))
 
 
+class Unwritable:
+    def model_dump(self, **_: object) -> dict:
+        raise RuntimeError("asked to")
+
+
+def bad_backoff() -> None:
+    raise RetryableError("asked to", backoff=float("nan"))
+
+
 async def work(job: Job) -> object:
     wish = job.variables["do"]
     if wish == "fail":
@@ -242,6 +252,14 @@ async def work(job: Job) -> object:
         return {"value": BAD_TEXT}
     if wish == "bad-error":
         raise ValueError(BAD_TEXT)
+    if wish == "not-finite":
+        return {"value": float("nan")}
+    if wish == "large":
+        return {"value": "x" * job.variables["bytes"]}
+    if wish == "unwritable":
+        return {"value": Unwritable()}
+    if wish == "bad-backoff":
+        return await job.step("ask", bad_backoff) if job.variables.get("step") else bad_backoff()
     if wish == "crash":
         sys.exit(2)
     if wish == "future":
@@ -272,4 +290,7 @@ idle_types = os.environ.get("MILLRACE_CONFORMANCE_IDLE_TYPES", "").split(",")
 timeout_ms = os.environ.get("MILLRACE_CONFORMANCE_TIMEOUT_MS")
 for job_type in filter(None, [*idle_types, env("TYPE")]):
     worker.task(job_type, timeout=int(timeout_ms) / 1_000 if timeout_ms else None)(work)
+log = logging.StreamHandler()
+log.setFormatter(logging.Formatter("%(code)s: %(message)s", defaults={"code": ""}))
+logging.getLogger("millrace").addHandler(log)
 worker.run()

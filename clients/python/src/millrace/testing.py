@@ -13,12 +13,14 @@ lazy from datetime import datetime
 
 import grpc
 
+from millrace._broker_limits import check_json
 from millrace._connection import Method
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import records_pb2
 from millrace._format import FORMAT, ignore_option
-from millrace._json import dump_variables
+from millrace._json import dump_variables, load_variables
 from millrace._names import names
+from millrace._numbers import read_exactly
 from millrace._results import definition_served_by
 from millrace._standard_form import in_standard_form
 from millrace._testing.answers import Answers
@@ -88,7 +90,8 @@ def make_job(
 
         assert await charge_card(make_job({"total": 12})) == {"charged": 12}
 
-    `fields` are those of the message `ActivatedJob`, such as `elementId`.
+    The handler gets the variables as from a broker, so a `datetime` arrives as text. What a client
+    would refuse raises `MillraceError`. `fields` are those of `ActivatedJob`, such as `elementId`.
 
     Steps run once, and sleeps take no time. `on_wait(message, correlation_key)` gives the variables
     of a message, or None for a time-out. `on_call(type_or_process, variables)` gives a result.
@@ -98,7 +101,8 @@ def make_job(
     fields["tags"] = names("tags", fields.get("tags", ()))
     wire = ActivatedJob(retries=retries, **{"key": 1, "type": "test", **fields})
     lease = _FixedLease(Answers(on_wait, on_call, on_enqueue, list(messages)))
-    return Job(wire, dict(variables or {}), dict(headers or {}), lease, attempt)
+    check_json("an input", text := dump_variables(in_standard_form(variables)))
+    return Job(wire, load_variables(text, read_exactly), dict(headers or {}), lease, attempt)
 
 
 @overload

@@ -34,6 +34,7 @@ from millrace._worker.health import Health
 from millrace._worker.held import JobType
 from millrace._worker.interceptors import intercept
 from millrace._worker.log import FailureLimit, event
+from millrace._worker.long_jobs import warn_of_cut_off
 from millrace._worker.metrics import TypeMetrics, WorkerMetrics
 from millrace._worker.outcome import default_backoff
 from millrace._worker.parameters import parameters_of
@@ -90,7 +91,7 @@ class _Task:
     timeout: Duration | None
     backoff: Duration | Callable[[int], Duration] | None
     renews: bool
-    lifetime_max: Duration
+    lifetime_max: Duration | None
     interceptors: tuple[Interceptor, ...]
     lost_leases_max: int | None
     circuit_breaker: CircuitBreaker | None
@@ -217,7 +218,7 @@ class Worker:
         timeout: Duration | None = None,
         backoff: Duration | Callable[[int], Duration] | None = None,
         renew: bool = True,
-        max_lifetime: Duration = 3_600.0,
+        max_lifetime: Duration | None = None,
         interceptors: Sequence[Interceptor] = (),
         max_lost_leases: int | None = None,
         circuit_breaker: CircuitBreaker | None = None,
@@ -239,13 +240,14 @@ class Worker:
             fetch: names of the variables to fetch, or one name. Default: all.
             timeout: longest time of the handler. Then the job fails: an `async` handler is
                 cancelled, and one in a thread finds `job.lost` set. An `async` handler may raise
-                a `BpmnError` within 0.8 s, which is reported in place of the failure.
+                a `BpmnError` within 0.8 s, which is reported in place of the failure. The time
+                includes the codec's reading of the input. Storing the result gets as much again.
             backoff: wait before the next try of a job that failed, or a function of the retries
                 that are left. Default: 1 s, then 10 s, and 2 minutes before the last try; for a
                 job with a stored backoff, that one.
             renew: renew the lease while the handler runs.
-            max_lifetime: longest time for which leases are renewed. Left at one hour, it is
-                extended by `timeout`.
+            max_lifetime: longest time for which leases are renewed. Default: for as long as the
+                handler runs.
             interceptors: interceptors of this job type alone, inside those of the worker.
             max_lost_leases: default: that of the worker.
             circuit_breaker: default: that of the worker.
@@ -534,6 +536,7 @@ class _RunningWorker:
         while any(one.expects_jobs for one in runner.streams) and self._loop.time() < began + limit:
             await asyncio.sleep(0.01)
         await runner.settled(began + limit - self._loop.time())
+        warn_of_cut_off(runner.held.values(), limit)
         for held in list(runner.held.values()):
             runner.lose(held, "closing")
         until = self._loop.time() + _AFTER_DEADLINE_MAX
@@ -560,14 +563,6 @@ class _RunningWorker:
 
     def _time_to_close(self, until: float) -> float:
         return max(0.05, min(_CLOSE_MAX, until - self._loop.time()))
-
-
-def _lifetime(task: _Task) -> float:
-    """Return for how many seconds leases are renewed. The default leaves room for the timeout."""
-    lifetime, default = seconds(task.lifetime_max), 3_600.0
-    if task.timeout is None or lifetime != default:
-        return lifetime
-    return lifetime + seconds(task.timeout)
 
 
 def _job_type(
@@ -597,7 +592,7 @@ def _job_type(
         failures=FailureLimit(),
         lease=seconds(worker._lease if task.lease is None else task.lease),
         renews=task.renews,
-        lifetime_max=_lifetime(task),
+        lifetime_max=math.inf if task.lifetime_max is None else seconds(task.lifetime_max),
         backoff=default_backoff
         if backoff is None
         else backoff

@@ -8,6 +8,8 @@ import sys
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from millrace._threads import in_own_thread
+
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
 
@@ -115,12 +117,12 @@ class OwnConnection:
 
     async def _run(self, sql: str, values: Sequence[str]) -> Rows:
         if self._connection is None:
-            opened = await asyncio.to_thread(self._connect)
+            opened = await in_own_thread(self._connect)
             self._connection = await opened if inspect.isawaitable(opened) else opened
         connection = self._connection
         if not is_async(connection):
-            rows = await asyncio.to_thread(run, connection, sql, values)
-            await asyncio.to_thread(connection.commit)
+            rows = await in_own_thread(run, connection, sql, values)
+            await in_own_thread(connection.commit)
             return rows
         if hasattr(connection, "is_in_transaction"):
             # asyncpg prepares and runs in two exchanges, which PgBouncer must send to one server.
@@ -137,5 +139,5 @@ class OwnConnection:
         if connection is not None:
             with contextlib.suppress(Exception):
                 close = connection.close
-                closing = close() if is_async(connection) else asyncio.to_thread(close)
+                closing = close() if is_async(connection) else in_own_thread(close)
                 await _within(self._first_limit, closing)

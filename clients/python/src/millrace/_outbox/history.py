@@ -1,6 +1,5 @@
 """Asks the history whether an earlier try of a row has taken effect."""
 
-import asyncio
 import json
 import os
 import time
@@ -11,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import admin_pb2 as pb
 from millrace._https import open_url
+from millrace._threads import in_own_thread
 
 if TYPE_CHECKING:
     from email.message import Message
@@ -104,4 +104,4 @@ async def _search(
         with open_url(request, gateway.tls, limit) as response:
             return json.load(response)["items"], response.headers
 
-    return await asyncio.to_thread(ask)
+    return await in_own_thread(ask)

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables, load_variables
 from millrace._steps.names import NAME_MAX, receive_name
-from millrace._time import Duration, checked_ms, epoch_ms, seconds
-from millrace._worker.failures import deciding
+from millrace._time import Duration, checked_ms, epoch_ms, milliseconds, seconds
+from millrace._worker.failures import asked_backoff, deciding
 from millrace._worker.outcome import _shortened, text_of
 from millrace.errors import BpmnError, RetryableError, StepFailedError
 
@@ -33,10 +33,7 @@ def remaining_ms(name: str, time: Duration) -> int:
 
 def asked_pause_ms(error: BaseException | None) -> int:
     """Return the wait that the error of a step asks for."""
-    chosen = None if error is None else deciding(error)
-    if not isinstance(chosen, RetryableError) or chosen.backoff is None:
-        return 0
-    return remaining_ms("backoff", chosen.backoff)
+    return 0 if error is None else milliseconds(asked_backoff(deciding(error)) or 0)
 
 
 def wait_of(message: str, correlation_key: str, timeout: Duration | None) -> pb.NewEntry:

@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import copy
+import functools
 import logging
 import math
 from typing import TYPE_CHECKING, Any
@@ -25,6 +26,7 @@ from millrace._time import Backoff
 from millrace._worker.held import Phase
 from millrace._worker.log import event
 from millrace._worker.outcome import Failed, GivenBack, codec_failure, is_refusal, of_error
+from millrace._worker.stores import NotStoredError, stored
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
@@ -304,9 +306,11 @@ class Journal:
         if (codec := self._held.codec) is not None and (request.entries or marks):
             # A mark has the name that the entry of its step will have.
             steps = [pb.NewEntry(name=one.name, step=pb.StepEntry()) for one in marks]
+            encode = functools.partial(codec.encode_entries, [*request.entries, *steps])
+            has_result = any(map(_is_success, request.entries))
             try:
-                entries = await codec.encode_entries([*request.entries, *steps])
-            except MillraceError as error:
+                entries = await (stored(self._held, encode, "step") if has_result else encode())
+            except (MillraceError, NotStoredError) as error:
                 self._fail(error)
                 return False
             for mark in reversed(marks):
@@ -325,8 +329,9 @@ class Journal:
                 self._fail(error)
             del answer.settled[:]
 
-    def _fail(self, error: MillraceError) -> None:
-        self.refusal = of_error(codec_failure(error), self._held.wire.retries, self._held.backoff)
+    def _fail(self, error: MillraceError | NotStoredError) -> None:
+        failure = codec_failure(error) if isinstance(error, MillraceError) else error
+        self.refusal = of_error(failure, self._held.wire.retries, self._held.backoff)
 
     async def _write_parts(self, request: pb.WriteJournalRequest) -> None:
         """Only the last part parks. Its answer has all that has settled beyond `known`."""
@@ -401,6 +406,10 @@ def journal_of(held: HeldJob) -> Journal | None:
     if held.journal is None and JOURNAL_HEADER in held.wire.customHeaders:
         held.journal = Journal(held)
     return held.journal
+
+
+def _is_success(entry: pb.NewEntry) -> bool:
+    return entry.HasField("step") and not entry.step.HasField("failure")
 
 
 def _spare(held: HeldJob) -> float:

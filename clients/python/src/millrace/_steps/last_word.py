@@ -2,18 +2,27 @@
 
 from typing import TYPE_CHECKING
 
-from millrace._steps.journal import journal_of
+from millrace._steps.journal import Journal, journal_of
 from millrace._steps.refusal import INCIDENT, is_final, is_unfit
-from millrace._worker.outcome import GivenBack
+from millrace._worker.outcome import GivenBack, Postponed
+from millrace._worker.stores import NotStoredError
+from millrace.errors import RetryableError
 
 if TYPE_CHECKING:
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed, Outcome
 
+_POSTPONED_MS = 5_000
+"""The wait of a job that its broker would not take back for a worker that fits."""
+
 
 async def last_word(held: HeldJob, failure: Failed) -> Outcome:
     """Return what is sent for a failure. A run may be left to a worker that fits."""
     journal = journal_of(held)
+    if isinstance(failure.cause, RetryableError) and failure.cause._lacks_code:
+        held.journal = journal or Journal(held)
+        is_taken = await held.journal.hand_back(failure.message)
+        return GivenBack() if is_taken else Postponed(held.wire.retries, _POSTPONED_MS)
     if journal is not None and journal.has_entries:
         is_refused = failure is journal.outcome and journal.is_unfit
         is_unreadable = is_unfit(failure.cause) and is_final(failure.cause)
@@ -25,6 +34,8 @@ async def last_word(held: HeldJob, failure: Failed) -> Outcome:
 
 def spare(held: HeldJob, failure: Failed) -> None:
     """Ask for an incident where the last failure must neither end the run nor undo it."""
+    if isinstance(failure.cause, NotStoredError):
+        failure.retries = INCIDENT
     if failure.retries != 0 or (journal := journal_of(held)) is None:
         return
     # An interceptor or the codec has kept the handler from its journal.

@@ -38,7 +38,7 @@ from millrace._steps.uses import Uses, label_of
 from millrace._time import milliseconds
 from millrace._worker.failures import _rank, deciding, members
 from millrace._worker.log import event
-from millrace._worker.outcome import default_backoff, text_of
+from millrace._worker.outcome import default_backoff, text_of, wait_by
 from millrace.errors import BpmnError, NonRetryableError, StepFailedError
 
 if TYPE_CHECKING:
@@ -313,7 +313,8 @@ class Operations(Uses):
             if tries.attempts is not None or tries.backoff is not None:
                 pause_ms = tries.pause_ms(count)
             elif held.job_type.backoff is not default_backoff:
-                pause_ms = milliseconds(held.job_type.backoff(max(1, self._attempts - count)))
+                left = max(1, self._attempts - count)
+                pause_ms = milliseconds(wait_by(held.job_type.backoff, left))
             else:
                 first, _, last = (stored or "").partition("-")
                 of_job = (int(first) / 1_000, int(last) / 1_000) if stored else None

@@ -3,9 +3,10 @@
 Over a blocking connection, such a coroutine never suspends: its first step is also its last.
 """
 
-import asyncio
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
+
+from millrace._threads import in_own_thread
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
@@ -41,7 +42,7 @@ def iterate[T](items: AsyncIterator[T]) -> Iterator[T]:
 async def off_loop[T](function: Callable[..., T], *arguments: Any) -> T:
     """Call a blocking function in a thread, or directly where no event loop would be blocked."""
     if not is_blocking.get():
-        return await asyncio.to_thread(function, *arguments)
+        return await in_own_thread(function, *arguments)
     # The function may be the user's, and start an event loop of its own.
     token = is_blocking.set(False)
     try:

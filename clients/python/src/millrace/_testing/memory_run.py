@@ -5,6 +5,7 @@ import time
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, get_args
 
+from millrace._broker_limits import check_json
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
 from millrace._contract.millrace.v1 import journal_pb2 as pb
@@ -18,8 +19,15 @@ from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
 from millrace._testing.delivery import headers_of, outcome_of
 from millrace._worker.attempt import attempts
-from millrace._worker.outcome import Completed, ErrorThrown, Failed, HandedOver
-from millrace.errors import BpmnError, NonRetryableError, invalid_argument
+from millrace._worker.outcome import (
+    Completed,
+    ErrorThrown,
+    Failed,
+    HandedOver,
+    Outcome,
+    without_variables,
+)
+from millrace.errors import BpmnError, MillraceError, NonRetryableError, invalid_argument
 from millrace.jobs import IfExists, NewJob
 
 if TYPE_CHECKING:
@@ -37,6 +45,7 @@ class MemoryRun:
     """Its clock moves to the next end of an entry whenever the job is parked."""
 
     def __init__(self, variables: str, answers: Answers) -> None:
+        check_json("an input", variables)
         self._variables, self._answers = variables, answers
         self._step_checkpoint: dict[str, Any] = {}
         self._journal = pb.JournalState()
@@ -71,6 +80,7 @@ class MemoryRun:
             outcome = await outcome_of(self, wire, attempt, rules=rules, read_number=read_exactly)
             if self._end is not None:
                 raise self._end
+            outcome = outcome and _as_answered(outcome)
             if isinstance(outcome, HandedOver):
                 return {}
             if isinstance(outcome, Completed):
@@ -180,6 +190,15 @@ class MemoryRun:
         self._open.pop(id_of(entry), None)
         self._journal.settled.append(unanswered(entry))
         self._journal.settled[-1].failure.type = "Lost"
+
+
+def _as_answered(outcome: Outcome) -> Outcome | None:
+    """Return what a worker sends in the end, if the broker refuses the variables of this one."""
+    try:
+        check_json("a result", outcome.variables)
+    except MillraceError as error:
+        return without_variables(outcome, error.reason)
+    return outcome
 
 
 def _job_of(request: jobs_pb2.EnqueueJobRequest) -> NewJob:

@@ -11,6 +11,7 @@ from millrace._contract.millrace.v1.journal_pb2 import ReadOutcomesRequest
 from millrace._json import ATTEMPT_HEADER
 from millrace._steps.rules import StepRules
 from millrace._testing.delivery import headers_of, outcome_of
+from millrace._threads import in_own_thread
 from millrace._worker.attempt import attempts
 from millrace._worker.outcome import Failed
 from millrace.errors import MillraceError
@@ -129,4 +130,4 @@ async def problem_of(
     if client._codec is None:
         return outcome.message
     # The runner has redacted it, and perhaps sealed it.
-    return await asyncio.to_thread(client._codec.decode_text, outcome.message)
+    return await in_own_thread(client._codec.decode_text, outcome.message)

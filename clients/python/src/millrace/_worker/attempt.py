@@ -57,7 +57,8 @@ class Attempt:
     def __init__(self, held: HeldJob, timeout: float | None) -> None:
         self._held = held
         self._timeout = timeout
-        self._timeout_at = math.inf if timeout is None else held.runner.now() + timeout
+        began, held.time_spent = held.runner.now() - held.time_spent, 0.0
+        self._timeout_at = math.inf if timeout is None else began + timeout
         self._reason: LostReason | None = None
         self._was_told = False
         """Whether the handler has seen its signal, or may have."""

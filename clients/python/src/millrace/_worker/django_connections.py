@@ -12,6 +12,8 @@ from collections import deque
 from contextvars import ContextVar, copy_context
 from typing import TYPE_CHECKING, Any
 
+from millrace._threads import in_own_thread
+
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 
@@ -68,7 +70,7 @@ async def close_idle() -> None:
                     _quietly(connection.close)
 
     if _idle:
-        await asyncio.to_thread(close)  # Django refuses this in an event loop.
+        await in_own_thread(close)  # Django refuses this in an event loop.
 
 
 class _JobThread(concurrent.futures.ThreadPoolExecutor):

@@ -6,6 +6,8 @@ import inspect
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
+from millrace._worker.signals import can_interrupt
+
 if TYPE_CHECKING:
     from collections.abc import Callable
 
@@ -30,7 +32,18 @@ async def resolved(call: Callable[..., Any], *arguments: object) -> Any:
     except SystemExit as stop:
         # It must not reach a task, such as that of a time-out: asyncio would end the loop.
         raise RuntimeError(f"The handler called sys.exit({stop.code!r})") from stop
+    except (KeyboardInterrupt, GeneratorExit) as stop:
+        if _is_from_outside(stop):
+            raise
+        raise RuntimeError(f"The handler raised {stop!r}") from stop
     return result
+
+
+def _is_from_outside(stop: BaseException) -> bool:
+    """Return whether Ctrl-C may have raised it, or the closing of the calling coroutine has."""
+    if isinstance(stop, KeyboardInterrupt):
+        return can_interrupt()
+    return stop.__traceback__ is None or stop.__traceback__.tb_next is None
 
 
 def is_async(handler: Callable[..., Any]) -> bool:

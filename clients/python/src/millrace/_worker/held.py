@@ -8,7 +8,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from millrace._format import FORMAT
-from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
+from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, JOB_ID_HEADER, broker_header
 from millrace._loops import in_loop
 from millrace._steps.names import CUT_OFF_SUFFIX
 from millrace._steps.rules import StepRules
@@ -103,6 +103,7 @@ class HeldJob:
         "current",
         "deadline",
         "has_finished",
+        "is_long",
         "is_renewing",
         "job_type",
         "journal",
@@ -118,6 +119,7 @@ class HeldJob:
         "runner",
         "stayed",
         "task",
+        "time_spent",
         "wire",
     )
 
@@ -151,6 +153,10 @@ class HeldJob:
         """An abandoned thread, or `on_failure`. It keeps the credit of the job."""
         self.stayed = 0.0
         """For how long its handler has stayed since it last lent its slot."""
+        self.time_spent = 0.0
+        """How much of the next attempt's time-out the codec has used."""
+        self.is_long = False
+        """Whether a warning has said that it runs long."""
         self.set_lease(arrived, job_type.lease)
 
     @property
@@ -181,6 +187,11 @@ class HeldJob:
         if policy is default_backoff and is_stored and retries_left < self.wire.retries:
             return 0
         return policy(retries_left)
+
+    def is_same_job(self, wire: ActivatedJob) -> bool:
+        """Return whether a delivery with its key is this job. A new broker uses keys again."""
+        ids = {broker_header(one.customHeaders, JOB_ID_HEADER) for one in (self.wire, wire)}
+        return len(ids) == 1 or None in ids
 
     async def flush(self) -> None:
         """Wait until output, checkpoints, progress and log lines are written."""

@@ -2,6 +2,7 @@
 
 import logging
 import time
+import traceback
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import BACKOFF_HEADER
@@ -27,7 +28,10 @@ def event(
         return
     text = ", ".join(f"{name}={value}" for name, value in fields.items() if value is not None)
     extra = {"code": code, "cluster": CLUSTER, **fields}
-    logger.log(level, "%s (%s)", message, text, extra=extra, exc_info=error)
+    try:
+        logger.log(level, "%s (%s)", message, text, extra=extra, exc_info=error)
+    except Exception:  # A filter or handler of the program must not cost a job its outcome.
+        traceback.print_exc()
 
 
 class FailureLimit:

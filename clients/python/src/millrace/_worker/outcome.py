@@ -12,9 +12,15 @@ from millrace._standard_form import for_run, is_of_old_run
 from millrace._time import milliseconds
 from millrace._unopened import NeedsCodec
 from millrace._values import as_variables, is_record
-from millrace._worker.failures import deciding, members
+from millrace._worker.failures import (
+    asked_backoff,
+    asked_retries,
+    deciding,
+    members,
+    usable_backoff,
+)
 from millrace.client import COMPLETE_JOB
-from millrace.errors import BpmnError, MillraceError, RetryableError, _unfit
+from millrace.errors import BpmnError, MillraceError, NonRetryableError, RetryableError, _unfit
 from millrace.job import CompleteLater
 
 if TYPE_CHECKING:
@@ -74,7 +80,11 @@ def _stack_trace(error: BaseException | None, redact: Callable[[str], str] = str
     """Return the end of a traceback, where the innermost frame is."""
     if error is None or error.__traceback__ is None:
         return ""
-    text = redact("".join(traceback.format_exception(error)))
+    try:
+        lines = traceback.format_exception(error)
+    except Exception:  # It reads attributes of the error, such as those of a SyntaxError.
+        lines = traceback.format_tb(error.__traceback__)
+    text = redact("".join(lines))
     return text.encode(errors="backslashreplace").decode()[-_MESSAGE_MAX:]
 
 
@@ -264,6 +274,16 @@ def default_backoff(retries_left: int) -> float:
     return {1: 120.0, 2: 10.0}.get(retries_left, 1.0)
 
 
+def wait_by(policy: BackoffPolicy, retries_left: int) -> float:
+    """Return the seconds that a policy asks for, or the default if it gives nothing usable."""
+    try:
+        given: object = policy(retries_left)
+    except Exception as error:
+        given = error
+    wait = usable_backoff(0 if given is None else given)
+    return default_backoff(retries_left) if wait is None else wait
+
+
 def named(result: object, held: HeldJob) -> object:
     """Name a result that is no object. That of a run joins no variables, so any name will do."""
     if type(result) is dict or isinstance(result, CompleteLater):
@@ -291,6 +311,24 @@ def of_result(result: object) -> Outcome:
         return Completed(dump_variables(result))
     except MillraceError as error:
         return Failed(error.reason)
+
+
+def of_returned(result: object, held: HeldJob) -> Outcome:
+    """Do the same with its name. Raise only what fails the job for good."""
+    try:
+        return of_result(named(result, held))
+    except BaseException as error:
+        raise unwritable_result(error) from error
+
+
+def unwritable_result(error: BaseException) -> RetryableError:
+    """Return the failure for what a result's own code has raised. A retry would repeat the work."""
+    if isinstance(error, RetryableError) and error._is_unfit and error.retries == 0:
+        return error
+    return NonRetryableError(
+        f"The handler has succeeded, but its result cannot be written: {text_of(error)}. "
+        "Return values that JSON can hold"
+    )
 
 
 def redacted(outcome: Outcome | None, codec: Session | None) -> Outcome | None:
@@ -330,8 +368,8 @@ def _own_text(error: BaseException) -> str:
     name = type(error).__name__
     try:
         text = str(error)
-    except Exception as problem:
-        return f"{name}, whose __str__ raised {problem!r}"
+    except BaseException as problem:
+        return f"{name}, whose __str__ raised {type(problem).__name__}"
     # The text of a KeyError is the key alone.
     return f"{name}: {text}" if isinstance(error, KeyError) else text or name
 
@@ -343,19 +381,19 @@ def of_error(error: BaseException, retries: int, backoff: BackoffPolicy) -> Outc
         if isinstance(chosen, BpmnError):
             return _checked(ErrorThrown(chosen))
         left = max(0, retries - 1)
-        wait: Duration | None = None
-        variables = None
+        wait, variables = asked_backoff(chosen), None
         if isinstance(chosen, RetryableError):
-            left = left if chosen.retries is None else max(0, chosen.retries)
-            wait, variables = chosen.backoff, chosen.variables
+            asked, variables = asked_retries(chosen), chosen.variables
+            left = left if asked is None else asked
         if wait is None and left > 0:
-            wait = backoff(left)
+            wait = wait_by(backoff, left)
         failed = Failed(
             text_of(error), retries=left, backoff=wait or 0, variables=variables, cause=error
         )
         return _checked(failed)
-    except Exception as fault:
-        return Failed(f"{type(error).__name__} could not be reported: {fault}", cause=error)
+    except BaseException as fault:
+        problem = _own_text(fault)
+        return Failed(f"{type(error).__name__} could not be reported: {problem}", cause=error)
 
 
 async def send(

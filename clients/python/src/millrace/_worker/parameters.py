@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ForwardRef, get_args, get_orig
 from millrace._models import MisfitError, model_classes, to_model, variables_of
 from millrace._standard_form import is_of_old_run
 from millrace._standard_input import from_standard_form
+from millrace._worker.stores import before_handler
 from millrace.errors import NonRetryableError, _unfit
 from millrace.job import Job
 
@@ -68,7 +69,8 @@ async def load_stored(job: Job[Any], names: Iterable[str]) -> None:
     from millrace.codec import load  # noqa: PLC0415 - only a worker with a codec gets here
 
     wanted = {name: job.variables[name] for name in names if name in job.variables}
-    job.variables = {**job.variables, **await load(wanted)}
+    async with before_handler(job._lease):  # type: ignore[arg-type]
+        job.variables = {**job.variables, **await load(wanted)}
 
 
 def _required(function: Callable[..., Any], *, follow_wrapped: bool) -> list[inspect.Parameter]:

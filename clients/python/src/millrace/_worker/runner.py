@@ -21,6 +21,7 @@ from millrace._worker.hand_over import hand_over
 from millrace._worker.health import UNREACHED_WAIT_MAX
 from millrace._worker.held import HeldJob, Phase
 from millrace._worker.log import event
+from millrace._worker.long_jobs import warn_if_long_running
 from millrace._worker.open_calls import OpenCalls
 from millrace._worker.outcome import (
     Completed,
@@ -30,14 +31,14 @@ from millrace._worker.outcome import (
     GivenBack,
     HandedOver,
     is_refusal,
-    named,
     of_error,
-    of_result,
+    of_returned,
     redacted,
     send,
     without_variables,
 )
 from millrace._worker.slots import Slots
+from millrace._worker.stores import NotStoredError
 from millrace._worker.turns import Turns
 from millrace._worker.unheld import LateResults, Surplus
 from millrace.errors import MillraceError
@@ -245,6 +246,8 @@ class Runner:
             self.spawn(self._report(held, MillraceError(code, reason)))
 
     def _take_again(self, held: HeldJob, wire: ActivatedJob, arrived: float) -> None:
+        if not held.is_same_job(wire):
+            self.lose(held, "gone")
         if held.phase is Phase.REPORTING or held.lost is not None:
             # A job that was failed may arrive again before the result of that command, and one
             # that was lost while its handler still stops.
@@ -290,7 +293,8 @@ class Runner:
         """Send what the end of the attempt asks for. `outcome`: that of the handler, if any."""
         held.phase = Phase.SAVING
         is_result = isinstance(outcome, _RESULTS)
-        if held.lost is not None and not (is_result and held.has_finished):
+        is_not_stored = isinstance(outcome, Failed) and isinstance(outcome.cause, NotStoredError)
+        if held.lost is not None and not ((is_result or is_not_stored) and held.has_finished):
             outcome = GivenBack() if held.lost == "closing" else None
         if held.checkpoints or held.reporter or held.journal or held.output:
             await held.flush()  # The next attempt must find the checkpoints.
@@ -349,7 +353,7 @@ class Runner:
         held.phase = Phase.WORKING
         try:
             result = await job_type.handler(Job(held.wire, variables, headers, held, attempt))
-            return of_result(named(result, held))
+            return of_returned(result, held)
         except asyncio.CancelledError:
             if held.lost is None:
                 # If the event loop ends, `keep_leases` notes that in this turn.
@@ -442,6 +446,7 @@ class Runner:
 
     async def _renew(self, held: HeldJob) -> None:
         metrics = held.job_type.metrics
+        warn_if_long_running(held)
         try:
             await self.extend(held, held.job_type.lease)
             metrics.renewals += 1

@@ -58,6 +58,12 @@ def _restore() -> None:
         signal.signal(*_replaced.popitem())
 
 
+def can_interrupt() -> bool:
+    """Return whether SIGINT may raise KeyboardInterrupt in this thread."""
+    is_main = threading.current_thread() is threading.main_thread()
+    return is_main and signal.getsignal(signal.SIGINT) is not _stop_all
+
+
 @contextlib.contextmanager
 def on_signals(stop: Callable[[], None]) -> Iterator[Listener]:
     """Call `stop` at the first SIGTERM or SIGINT. A second one ends the process as usual.

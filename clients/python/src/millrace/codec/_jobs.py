@@ -1,5 +1,7 @@
 """Puts a codec around all interceptors: they see plain values, and each outcome is encoded."""
 
+import asyncio
+import functools
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -7,7 +9,8 @@ from millrace._json import JOURNAL_HEADER
 from millrace._steps.journal import Journal
 from millrace._values import is_record
 from millrace._worker.failures import deciding
-from millrace._worker.outcome import codec_failure, named, text_of
+from millrace._worker.outcome import codec_failure, named, text_of, unwritable_result
+from millrace._worker.stores import NotStoredError, before_handler, stored, time_limit
 from millrace.codec._errors import CodecError
 from millrace.codec._stored import Stored, load
 from millrace.errors import BpmnError, MillraceError, RetryableError
@@ -28,33 +31,43 @@ def around(
         held: HeldJob = job._lease  # type: ignore[assignment]
         held.codec = session = open_session(held.job_type.read_number)
         session.write_for(held.runner._connection, held.wire.tenantId)
+        session.time_limit = time_limit(held)
         try:
-            job.variables = await session.decode_job(job.variables, is_lazy=not fetch)
-            name = session.subjects.name
-            if fetch and name not in fetch:
-                job.variables.pop(name, None)
-            if JOURNAL_HEADER in held.wire.customHeaders:
-                held.journal = Journal(held)
-                await held.journal.read(session)
+            async with before_handler(held):
+                job.variables = await session.decode_job(job.variables, is_lazy=not fetch)
+                name = session.subjects.name
+                if fetch and name not in fetch:
+                    job.variables.pop(name, None)
+                if JOURNAL_HEADER in held.wire.customHeaders:
+                    held.journal = Journal(held)
+                    await held.journal.read(session)
             result = await handler(job)
-            # The members of an object are the variables. Any other value stays in the store.
-            if isinstance(result, Stored) and is_record(loaded := await load(result)):
-                result = loaded
-            result = named(result, held)
         except BaseException as error:
-            if (encoded := await _encoded(error, session)) is None:
+            if (encoded := await _encoded(error, session, held)) is None:
                 raise
             raise encoded from error
         try:
-            # The worker refuses any other result.
-            return await session.encode(result) if is_record(result) else result
+            return await stored(held, lambda: _encoded_result(result, session, held))
         except MillraceError as error:
             raise codec_failure(error) from error
+        except NotStoredError, asyncio.CancelledError:
+            raise
+        except BaseException as error:
+            raise unwritable_result(error) from error
 
     return run
 
 
-async def _encoded(error: BaseException, session: Session) -> Exception | None:
+async def _encoded_result(result: object, session: Session, held: HeldJob) -> object:
+    # The members of an object are the variables. Any other value stays in the store.
+    if isinstance(result, Stored) and is_record(loaded := await load(result)):
+        result = loaded
+    result = named(result, held)
+    # The worker refuses any other result.
+    return await session.encode(result) if is_record(result) else result
+
+
+async def _encoded(error: BaseException, session: Session, held: HeldJob) -> Exception | None:
     """Return what takes the place of an error. The handler's own is not changed."""
     chosen = deciding(error)
     if isinstance(chosen, CodecError):
@@ -67,7 +80,8 @@ async def _encoded(error: BaseException, session: Session) -> Exception | None:
         if chosen.variables is None:
             session.check_keys(*keys)
             return None
-        variables = await session.encode(chosen.variables, *keys)
+        encode = functools.partial(session.encode, chosen.variables, *keys)
+        variables = await (stored(held, encode) if isinstance(chosen, BpmnError) else encode())
     except MillraceError as problem:
         if isinstance(chosen, BpmnError):
             return codec_failure(problem)

@@ -13,7 +13,7 @@ from millrace.codec._contents import Contents
 from millrace.codec._encoded_input import is_encoded, with_given_names
 from millrace.codec._entry_names import EntryNames
 from millrace.codec._envelope import INHERITED, MEMBER, binary_envelope
-from millrace.codec._errors import of_variable
+from millrace.codec._errors import CodecError, of_variable
 from millrace.codec._marks import Owner
 from millrace.codec._matched_keys import check_keys, note_sealed
 from millrace.codec._pack import pack
@@ -45,6 +45,8 @@ class Session:
         self._warns_of_texts = encrypt is not None and encrypt.texts is None
         self.subjects, self.secrets = Subjects(encrypt), Secrets()
         self.names = EntryNames(self.secrets, seals_texts=self._seals_texts)
+        self.time_limit: float | None = None
+        """Seconds that the stores have for one set of values."""
         self._has_job = False
         self._owner: Owner | None = None
         self._seal_text: Callable[[str, int], str] | None = None
@@ -63,7 +65,7 @@ class Session:
 
     async def encode_packed(self, packed: object, *keys: object) -> dict[str, Any]:
         """Seal and store packed variables."""
-        return await off_loop(self.write, packed, *keys)
+        return await self._ask(self.write, packed, *keys)
 
     def write(self, packed: object, *keys: object) -> dict[str, Any]:
         """Do the same, and block."""
@@ -101,7 +103,7 @@ class Session:
     async def decode(self, variables: dict[str, Any], *, is_lazy: bool = False) -> dict[str, Any]:
         """Open variables. `is_lazy`: stored ones are not loaded."""
         read = Reader(self).variables
-        return await off_loop(read, variables, "stand-in" if is_lazy else "load")
+        return await self._ask(read, variables, "stand-in" if is_lazy else "load")
 
     async def decode_job(self, variables: dict[str, Any], *, is_lazy: bool) -> dict[str, Any]:
         """Open the variables of the job, and note its subject."""
@@ -112,7 +114,7 @@ class Session:
         self.subjects.of_job, self._has_job = own, True
         if self._seals_texts and (subject := self.subjects.of_step()):
             seal = functools.partial(seal_text, self.contents(), subject)
-            await asyncio.to_thread(seal, "")  # Fetches the key: a log line cannot wait for it.
+            await self._ask(seal, "")  # Fetches the key: a log line cannot wait for it.
             self._seal_text = seal
         return read
 
@@ -126,13 +128,22 @@ class Session:
 
     async def encode_entries(self, entries: Sequence[pb.NewEntry]) -> list[pb.NewEntry]:
         """Seal and store the packed values of new entries."""
-        return await asyncio.to_thread(self._encode_entries, entries)
+        return await self._ask(self._encode_entries, entries)
 
     async def decode_entries(self, entries: Sequence[pb.JournalEntry]) -> list[pb.JournalEntry]:
         """Return entries with packed values."""
         if not any(MEMBER in one.value or MEMBER in one.failure.message for one in entries):
             return [self._decode_entry(one) for one in entries]
-        return await asyncio.to_thread(lambda: [self._decode_entry(one) for one in entries])
+        return await self._ask(lambda: [self._decode_entry(one) for one in entries])
+
+    async def _ask[T](self, function: Callable[..., T], *arguments: object) -> T:
+        if self.time_limit is None:
+            return await off_loop(function, *arguments)
+        try:
+            return await asyncio.wait_for(off_loop(function, *arguments), self.time_limit)
+        except TimeoutError:
+            reason = f"The stores of the codec took longer than {self.time_limit} s"
+            raise CodecError("unavailable", reason) from None
 
     def _encode_entries(self, entries: Sequence[pb.NewEntry]) -> list[pb.NewEntry]:
         contents, written = self.contents(), []

@@ -1,9 +1,9 @@
 """Stands for a stored value that a handler has not loaded."""
 
-import asyncio
 from typing import Any
 lazy from collections.abc import Callable
 
+from millrace._threads import in_own_thread
 from millrace._unopened import StandIn
 from millrace.codec._errors import CodecError
 lazy from millrace.codec._envelope import Fields
@@ -40,7 +40,7 @@ async def load[T](value: T) -> T:
 
     scan = await load(job.variables["scan"])
     """
-    return await asyncio.to_thread(load_sync, value) if _may_be_stored(value) else value
+    return await in_own_thread(load_sync, value) if _may_be_stored(value) else value
 
 
 def load_sync[T](value: T) -> T:

@@ -17,10 +17,11 @@ from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.functional import SimpleLazyObject, empty, new_method_proxy
 
+from millrace._broker_limits import check_json
 from millrace._sync.driver import run
 from millrace._worker.django_connections import has_own_transaction
 from millrace.django._commit import at_commit, open_transactions
-from millrace.django._refusals import check_job, check_json
+from millrace.django._refusals import check_job
 from millrace.django._settings import new_client, new_worker, outbox_alias
 from millrace.errors import invalid_argument
 from millrace.jobs import NewJob
@@ -90,8 +91,9 @@ def _enqueue(
     *,
     using: str | None = None,
     announce: Callable[[], None] = lambda: None,
+    pending: object = None,
 ) -> None:
-    """`announce` is called once the broker or the outbox has the job for good."""
+    """Call `announce` once the job is kept for good. Until it is sent, `pending` stands for it."""
     inner, transactions = client._inner, open_transactions(using)
     if (alias := outbox_alias()) is None:
         _require_autocommit(connections[using or DEFAULT_DB_ALIAS])
@@ -103,7 +105,7 @@ def _enqueue(
             run(inner._enqueue_one(request))
             announce()
 
-        at_commit(transactions, send)
+        at_commit(transactions, send, pending)
         return
     if lacking := sorted(options.keys() - _OUTBOX_OPTIONS):
         raise invalid_argument(f"Expected options of the outbox, but got {', '.join(lacking)}")
@@ -128,7 +130,7 @@ def _enqueue(
             stacklevel=3,
         )
         others = []
-    at_commit(others, write)
+    at_commit(others, write, pending)
 
 
 def _require_autocommit(connection: Any) -> None:

@@ -1,5 +1,6 @@
 """Sends jobs at a commit. Django drops all later hooks if one raises, so failures wait."""
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from django.db import DEFAULT_DB_ALIAS, connections
@@ -9,7 +10,7 @@ from millrace.errors import MillraceError
 from millrace.jobs import _may_pass
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
 
 _REASONS_MAX = 10
 """Failures that one error spells out."""
@@ -38,6 +39,24 @@ class _Report:
             raise failures[0]
 
 
+@dataclass(frozen=True)
+class _Action:
+    """The hook of a job."""
+
+    action: Callable[[], object]
+    report: _Report
+    pending: Any
+
+    def __call__(self) -> None:
+        try:
+            self.action()
+        except Exception as error:
+            self.report.failures.append(error)
+            # In an outage, each further job would take as long to fail.
+            if isinstance(error, MillraceError) and _may_pass(error):
+                self.report.raise_failures()
+
+
 def open_transactions(using: str | None) -> list[Any]:
     """Return the connections of this thread that are in `atomic`: that of `using`, or else all."""
     if using is not None:
@@ -51,7 +70,15 @@ def open_transactions(using: str | None) -> list[Any]:
     ]
 
 
-def at_commit(transactions: list[Any], action: Callable[[], object]) -> None:
+def pending_at_commit() -> Iterator[Any]:
+    """Give the `pending` of each action that waits for a transaction of this thread."""
+    for connection in open_transactions(None):
+        for _, hook, _ in connection.run_on_commit:
+            if isinstance(hook, _Action) and hook.pending is not None:
+                yield hook.pending
+
+
+def at_commit(transactions: list[Any], action: Callable[[], object], pending: Any = None) -> None:
     """Act when all of them have committed, or at once if there is none."""
     left = len(transactions)
 
@@ -62,25 +89,15 @@ def at_commit(transactions: list[Any], action: Callable[[], object]) -> None:
             action()
 
     for connection in transactions:
-        _add_hook(connection, count)
+        _add_hook(connection, count, pending)
     if not transactions:
         action()
 
 
-def _add_hook(connection: Any, action: Callable[[], object]) -> None:
+def _add_hook(connection: Any, action: Callable[[], object], pending: Any) -> None:
     hooks = (entry[1] for entry in reversed(connection.run_on_commit))
     report = _Report(next((hook for hook in hooks if isinstance(hook, _Report)), None))
-
-    def act() -> None:
-        try:
-            action()
-        except Exception as error:
-            report.failures.append(error)
-            # In an outage, each further job would take as long to fail.
-            if isinstance(error, MillraceError) and _may_pass(error):
-                report.raise_failures()
-
-    connection.on_commit(act)
+    connection.on_commit(_Action(action, report, pending))
     connection.on_commit(report)
     # The report is also that of earlier jobs, so the rollback of a savepoint must not drop it.
     connection.run_on_commit[-1][0].clear()

@@ -1,10 +1,9 @@
 """What the broker would refuse when it is too late: after a commit, or a task's signal."""
 
-import json
-import re
 from typing import TYPE_CHECKING, Any, get_args
 
-from millrace._bounds import INPUT_BYTES_MAX, INTEGER_MAX, REQUEST_ID_LENGTH_MAX
+from millrace._bounds import REQUEST_ID_LENGTH_MAX
+from millrace._broker_limits import check_json
 from millrace._outbox.table import check_job_names, check_length, check_run
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists
@@ -14,8 +13,6 @@ if TYPE_CHECKING:
 
 _RULES = ("keep", *get_args(IfExists))
 """By their number on the wire."""
-_DIGITS_MAX = len(str(INTEGER_MAX))
-_MANY_DIGITS = re.compile(rf"\d{{{_DIGITS_MAX}}}")
 
 
 def check_job(job: EnqueueJobRequest) -> None:
@@ -34,22 +31,3 @@ def check_job(job: EnqueueJobRequest) -> None:
     check_job_names(job.type, job.id)
     check_length("a request_id", job.request_id, REQUEST_ID_LENGTH_MAX)
     check_json("variables", job.variables)
-
-
-def check_json(name: str, text: str) -> None:
-    """Raise INVALID_ARGUMENT for JSON that cannot travel between a worker and the broker."""
-    if (size := len(text.encode())) > INPUT_BYTES_MAX:
-        raise invalid_argument(
-            f"Expected {name} of at most {INPUT_BYTES_MAX} bytes, but got {size}. "
-            "Keep large data elsewhere, as a codec does"
-        )
-
-    def check_integer(integer: str) -> None:
-        if len(digits := integer.lstrip("-")) > _DIGITS_MAX or int(digits) > INTEGER_MAX:
-            raise invalid_argument(
-                f"Expected {name} with integers of at most 64 bits, but one has {len(digits)} "
-                "digits. Send it as a string"
-            )
-
-    if _MANY_DIGITS.search(text):
-        json.loads(text, parse_int=check_integer)

@@ -9,6 +9,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
 from millrace._oauth import OAuth
+from millrace._threads import in_own_thread
 from millrace._worker.readiness import WorkerHealth, serve_health
 from millrace._worker.signals import on_signals
 from millrace.client import Client
@@ -62,7 +63,7 @@ def new_worker() -> Worker:
     """Raise ImproperlyConfigured for wrong arguments."""
     options = _client_options()
     if callable(header := options.get("authorization")) and not isinstance(header, OAuth):
-        options["authorization"] = lambda: asyncio.to_thread(header)
+        options["authorization"] = lambda: in_own_thread(header)
     client = made("MILLRACE['CLIENT']", lambda: Client(**options))
     return made("MILLRACE['WORKER']", lambda: _RelayingWorker(client, **_read().get("WORKER", {})))
 

@@ -18,14 +18,15 @@ from django.db import connections
 from django.utils import timezone
 from django.utils.module_loading import import_string
 
+from millrace._broker_limits import check_json
 from millrace._json import dump_value
 from millrace._outbox.drivers import run
 from millrace._outbox.table import TABLE, quoted
 from millrace.django import _enqueue, client
 from millrace.django import _tasks_api as tasks
-from millrace.django._refusals import check_json
+from millrace.django._commit import pending_at_commit
 from millrace.django._settings import made, outbox_alias
-from millrace.errors import MillraceError, NonRetryableError, RetryableError
+from millrace.errors import MillraceError, RetryableError
 from millrace.jobs import JobDefinition, options_of
 from millrace.runs import RunId
 lazy from millrace.job import Job
@@ -34,6 +35,8 @@ lazy from millrace.worker import Worker
 __all__ = ["MillraceBackend"]
 
 _OPTIONS = ("attempts", "backoff", "keep_completed", "keep_failed")
+_UNIMPORTABLE = ("__main__", "__mp_main__")
+"""The names of the script, in its own process and in those that it has spawned."""
 _RANDOM_BYTES = 12
 _QUEUE_LENGTH_MAX = 38
 """The id of a result names its queue, and Django wants fewer than 64 characters."""
@@ -82,9 +85,14 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
     def enqueue(self, task: Any, args: Any, kwargs: Any) -> Any:
         """Enqueue a task as `enqueue_on_commit` does, and return its `TaskResult`.
 
-        Raises `MillraceError` as that function does.
+        Raises `MillraceError` as that function does, and `InvalidTask` for a task in `__main__`.
         """
         self.validate_task(task)
+        if task.func.__module__ in _UNIMPORTABLE:
+            raise tasks.InvalidTask(
+                f"Expected a task that a worker can import, but {task.name} is defined in the "
+                "script itself. Move it into a module of the project"
+            )
         id = f"{task.queue_name}-{secrets.token_hex(_RANDOM_BYTES)}"
         result, at = self._new_result(task, id, args, kwargs), task.run_after
         if at is not None and timezone.is_naive(at):
@@ -103,7 +111,7 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
             tasks.signals.task_enqueued.send(type(self), task_result=result)
 
         options = {"id": id, "priority": int(task.priority) or None, "at": at}
-        _enqueue(self._job(task.queue_name), variables, options, announce=announce)
+        _enqueue(self._job(task.queue_name), variables, options, announce=announce, pending=result)
         return result
 
     def get_result(self, result_id: str) -> Any:
@@ -111,6 +119,9 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         if (parts := _RESULT_ID.fullmatch(str(result_id))) is None:
             raise tasks.exceptions.TaskResultDoesNotExist(result_id)
         queue = parts[1]
+        for pending in pending_at_commit():
+            if (pending.id, pending.backend) == (result_id, self.alias):
+                return self._new_result(pending.task, result_id, pending.args, pending.kwargs)
         # The relay deletes a row only when the broker has its job.
         if (waiting := self._in_outbox(queue, result_id)) is not None:
             return waiting
@@ -142,6 +153,7 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
 
     def _run(self, job: Job[Any], *, queue: str, has_codec: bool = False) -> dict[str, Any]:
         now, own = timezone.now(), job.run
+        _require_code(job.variables.get("task"))
         try:
             result = self._stored_result(queue, (own and own.id) or job.id, job.variables)
         except Exception as error:
@@ -211,17 +223,14 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
     def _found_result(self, queue: str, id: str, variables: dict[str, Any]) -> Any:
         try:
             return self._stored_result(queue, id, variables)
-        except (ImportError, NonRetryableError) as error:
+        except ImportError as error:
             raise tasks.exceptions.TaskResultDoesNotExist(
                 f"Expected the task {variables['task']} of the result {id}, but: {error}. Keep a "
                 f"task at that path, or read the run of {self._job(queue).type} with client.runs"
             ) from error
 
     def _stored_result(self, queue: str, id: str, variables: dict[str, Any]) -> Any:
-        task, at = import_string(variables["task"]), variables.get("run_after")
-        # Whoever can enqueue must not be able to call any function.
-        if not isinstance(task, tasks.base.Task):
-            raise NonRetryableError(f"Expected {variables['task']} to have the decorator @task")
+        task, at = _task_at(variables["task"]), variables.get("run_after")
         task = task.using(
             priority=variables.get("priority"),
             queue_name=queue,
@@ -245,6 +254,28 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
             errors=[],
             worker_ids=[],
         )
+
+
+def _task_at(path: str) -> Any:
+    """Raise ImportError, or whatever the module raises."""
+    # Whoever can enqueue must not be able to call any function.
+    if not isinstance(task := import_string(path), tasks.base.Task):
+        raise ImportError(f"Expected {path} to have the decorator @task")
+    return task
+
+
+def _require_code(path: object) -> None:
+    """Leave a task to a worker that has it, as one of a later release may. It uses no attempt."""
+    try:
+        if isinstance(path, str):
+            _task_at(path)
+    except Exception as error:
+        failure = RetryableError(
+            f"The task {path} waits for a worker that has its code: {_text_of(error)}. "
+            "Deploy such a worker, or cancel the run"
+        )
+        failure._lacks_code = True
+        raise failure from None
 
 
 def _update(result: object, **values: object) -> None:

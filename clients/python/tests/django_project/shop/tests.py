@@ -3,6 +3,7 @@
 # ruff: noqa: D101, D102 - the names of tests say what they check.
 import asyncio
 import contextlib
+import dataclasses
 import time
 import warnings
 from datetime import timedelta
@@ -155,6 +156,8 @@ class Direct(SimpleTestCase):
             variables["n"] = 2
             kept = tasks.echo.enqueue(2)
             assert kept.enqueued_at is None
+            kept.refresh()
+            assert (kept.status, exists(lost)) == ("READY", False)
             with self.assertRaisesMessage(MillraceError, "INVALID_ARGUMENT"):
                 enqueue_on_commit("unserved", {"n": {1}})
         assert finished(kept).return_value == 2
@@ -265,7 +268,8 @@ class Jobs(SimpleTestCase):
             ("echo", "x" * 4_096_000, "a codec"),
         ):
             seen.clear()
-            job = make_job({"task": f"shop.tasks.{name}", "args": [given]}, retries=3)
+            job = make_job({"task": f"shop.tasks.{name}"}, retries=3)
+            job.variables["args"] = [given]
             with self.assertRaisesMessage(RetryableError, expected) as raised:
                 MillraceBackend("default", {})._run(job, queue="default")
             assert (seen, raised.exception.retries) == (["FAILED"], 0)
@@ -282,10 +286,24 @@ class Jobs(SimpleTestCase):
             with self.assertRaisesMessage(_tasks_api.exceptions.TaskResultDoesNotExist, path):
                 tasks.echo.get_result(id)
 
-    def test_a_function_that_is_no_task_is_not_called(self) -> None:
-        run = client.enqueue("django.default.default", {"task": "os.getpid"})
-        with self.assertRaisesMessage(MillraceError, "@task"):
-            client.result(run)
+    def test_a_task_waits_for_a_worker_that_has_its_code(self) -> None:
+        for path, cause in (("gone.task", "No module named"), ("os.getpid", "@task")):
+            key = client.enqueue("django.default.default", {"task": path}, attempts=1).key
+            for _ in range(3_000):
+                run: Any = client.runs.get(key)
+                if run.error:
+                    break
+                time.sleep(0.02)
+            assert f"{path} waits for a worker that has its code" in run.error
+            assert (cause in run.error, run.ended_at, run.attempt) == (True, None, 1)
+            assert client.runs.cancel(key)
+
+    def test_a_task_of_the_script_is_refused(self) -> None:
+        scope: dict[str, Any] = {"__name__": "__main__"}
+        exec("def tidy(): pass", scope)
+        script_task = dataclasses.replace(tasks.echo, func=scope["tidy"])
+        with self.assertRaisesMessage(_tasks_api.InvalidTask, "Move it into a module"):
+            script_task.enqueue()
 
     def test_wrong_settings_are_refused(self) -> None:
         for wrong in ({"ADDRESS": ""}, {"CLIENT": {"port": 1}}, {"OUTBOX": "other"}):
@@ -308,8 +326,9 @@ class Handlers(TestCase):
     def test_a_captured_commit_sends(self) -> None:
         with self.captureOnCommitCallbacks(execute=True):
             result = tasks.echo.enqueue(1)
-            assert not exists(result)
-        assert exists(result)
+            run = RunId("django.default.default", result.id)
+            assert client.runs.get(run) is None
+        assert client.runs.get(run) is not None
 
     def test_in_a_loop_of_the_test(self) -> None:
         assert asyncio.run(run_handler(tasks.add_row)) == 2
