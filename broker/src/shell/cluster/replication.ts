@@ -51,7 +51,9 @@ export class Replication implements ReplicaHost {
       const { partitionId, command } = decodeSubmission(payload);
       this.replica(partitionId)?.receive(command);
     });
-    requests.answer('positions', async () => replicas.partitions.map((partition) => partition.status()));
+    requests.answer('positions', async () =>
+      replicas.partitions.map((partition) => ({ ...partition.status(), ...(replicas.isStopping && { isStopping: true }) })),
+    );
     requests.answer('folder', async () => ({ folderId: folder.id }));
     answerGroupChanges(
       requests,

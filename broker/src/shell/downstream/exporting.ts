@@ -107,6 +107,8 @@ export class Exporting {
       exporter,
       timers: platform.timers,
       leaderStatus: (number) => member.usable.all.find((partition) => partition.number === number)?.leaderStatus?.(),
+      isLedByOther: (partitionId) =>
+        member.otherBrokers().some(({ partitions }) => partitions.some(({ id, role }) => id === partitionId && role === 'leader')),
     });
     if (!spec.isForAllReplicas) return;
     this.copies = new CopySender(folder, platform.timers);

@@ -25,7 +25,7 @@ export interface OfPartition {
  * layer need not import that folder. A request can be sent or answered only if it is both here and in {@link REQUESTS}.
  */
 export interface Exchanges {
-  positions: Exchange<Empty, readonly PartitionStatus[]>;
+  positions: Exchange<Empty, readonly (PartitionStatus & { readonly isStopping?: true })[]>;
   folder: Exchange<Empty, { readonly folderId: string }>;
   clock: Exchange<Empty, { readonly nowMs: number; readonly timeZone: string }>;
   identity: Exchange<Provenance, Provenance & { readonly isLeading: boolean }>;

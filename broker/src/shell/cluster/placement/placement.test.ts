@@ -102,7 +102,10 @@ function leadingReplica(): PlacedReplica {
   };
 }
 
+let isStopping = false;
+
 beforeEach(async () => {
+  isStopping = false;
   const random = createSeededRandom(1);
   scheduler = createSimScheduler(random);
   network = createSimNetwork(scheduler, random);
@@ -119,6 +122,8 @@ beforeEach(async () => {
       isKnown: (node: number) => node <= NODE,
       isDiskFull: (node: number) => fullDisks.includes(node),
       isAnswering: () => isAnswering,
+      askReplica: async () =>
+        ({ id: 1, role: 'follower', term: 1, health: 'healthy', reason: '', ...(isStopping && { isStopping }) }) as const,
       locationOf,
     };
     const groups = new GroupClient({ requests, leaders, brokers, platform, closing: new AbortController().signal });
@@ -280,6 +285,20 @@ test.each([
   archive();
   await scheduler.runFor(10);
   expect(steps).toEqual(expected);
+});
+
+test.each([
+  ['a witness', () => void (ranks = { 0: 'witness' })],
+  ['a broker with a full disk', () => void (fullDisks = [0])],
+])('%s hands no partition to a broker that stops', async (_name, arrange) => {
+  arrange();
+  isStopping = true;
+  void leading.run();
+  await scheduler.runFor(20_000);
+  expect(steps).toEqual([]);
+  isStopping = false;
+  await scheduler.runFor(6_000);
+  expect(steps[0]).toMatch(/^hand over to/);
 });
 
 test('a replica that has failed gets no partition to lead', async () => {

@@ -63,7 +63,7 @@ export interface PlacementParts {
   readonly requests: PeerRequests;
   readonly groups: GroupClient;
   readonly leaders: Leaders;
-  readonly brokers: Pick<KnownBrokers, 'isAnswering' | 'isDiskFull' | 'locationOf'>;
+  readonly brokers: Pick<KnownBrokers, 'askReplica' | 'isAnswering' | 'isDiskFull' | 'locationOf'>;
   readonly host: ReplicaHost;
   /** See `ReplicaOptions.timeoutFactor`. Default 1. */
   readonly timeoutFactor?: number;
@@ -201,7 +201,7 @@ export class Placement {
     for (const id of host.partitionIds().filter((partitionId) => leaders.leaderOf(partitionId) === String(nodeId))) {
       const order = (other: OtherReplica): number => orderOf(this.#parts.brokers.locationOf(nodeIdOf(other.id)).leaderRank);
       const [next] = this.#ableToLead(id).toSorted((left, right) => order(left) - order(right));
-      if (next === undefined) continue;
+      if (next === undefined || (await this.#isStopping(nodeIdOf(next.id), id))) continue;
       log.info({ partition: id, to: nodeIdOf(next.id) }, 'the disk of this broker is nearly full, and it hands the partition over');
       await host.replica(id)?.handOver(next.id);
     }
@@ -247,10 +247,16 @@ export class Placement {
 
   async #handOver({ partitionId, to }: HandOver, message: string): Promise<void> {
     await this.#parts.prepareHandOver?.(partitionId);
+    // A broker that stops has given its partitions away, so it looks like the one with the least work.
+    if (await this.#isStopping(to, partitionId)) return;
     const next = this.#ableToLead(partitionId).find(({ id }) => nodeIdOf(id) === to);
     if (next === undefined) return;
     this.#parts.log.info({ partition: partitionId, to }, message);
     await this.#parts.host.replica(partitionId)?.handOver(next.id);
+  }
+
+  async #isStopping(nodeId: number, partitionId: number): Promise<boolean> {
+    return (await this.#parts.brokers.askReplica(String(nodeId), partitionId))?.isStopping === true;
   }
 
   #leadership(): Leadership {

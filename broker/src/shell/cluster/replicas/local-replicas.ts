@@ -294,6 +294,10 @@ export class LocalReplicas {
     for (const replica of this.#open.values()) replica.repeatRequests();
   }
 
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
   /** The leader hand-over before a planned stop. No replica is added or removed afterwards. */
   async handOver(): Promise<void> {
     this.#isStopping = true;

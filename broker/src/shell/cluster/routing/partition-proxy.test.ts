@@ -1,7 +1,6 @@
 /** Commands and jobs follow the leader of a partition: none is lost, and none is applied twice. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
-import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ActivatedJob, Answer, JobDemand } from '../../partition/replica/partition.ts';
 import { completeJob, createInstance, SimCluster, type SimMember } from '../testing/sim-cluster.suite.ts';
 import { CommandSender, REPEAT_MS_MAX, REPEAT_RESULT_MS_MAX } from './command-sender.ts';

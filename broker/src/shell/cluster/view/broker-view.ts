@@ -9,6 +9,8 @@ export type ReplicaView = Pick<PartitionStatus, 'id' | 'role' | 'term' | 'health
     readonly behindRecords?: number | undefined;
     /** Whether it stores what its leader sends. Undefined if that is not known. */
     readonly isFollowing?: boolean | undefined;
+    /** Its broker has begun a planned stop. Only the broker itself says so. */
+    readonly isStopping?: true;
   };
 
 /** One broker of the cluster. */

@@ -22,7 +22,12 @@ async function ask() {
     return () => undefined;
   };
   const answers = new LocalAnswers({ exporter, timers: { schedule } });
-  for (const number of [1, 2]) answers.attach({} as never, {} as ExportSource, { partitionId: number, number, deploymentPartition: 1 });
+  for (const number of [1, 2])
+    answers.attach({ status: () => ({ role: 'leader' }) } as never, {} as ExportSource, {
+      partitionId: number,
+      number,
+      deploymentPartition: 1,
+    });
   const answered = answers.ask([1], { kind: 'get', collection: 'processInstances', key: '1' }, {}).then(() => {
     seen.isAnswered = true;
   });
@@ -48,4 +53,23 @@ test('a question goes on without the records when they are late', async () => {
 
 test('a question leaves the other partitions to collect', async () => {
   expect((await ask()).seen.read).toEqual([1]);
+});
+
+test('a new replica leaves questions to the leader until its history has caught up once', () => {
+  const seen = { role: 'learner', position: 0, lastPosition: 0, hasLeader: true };
+  const exporter = { settings: { folder: '', spec: { options: {} } }, position: () => seen.position, isExporting: () => true };
+  const timers = { schedule: () => () => undefined };
+  const answers = new LocalAnswers({ exporter: exporter as unknown as ExporterThread, timers, isLedByOther: () => seen.hasLeader });
+  answers.attach({ status: () => seen } as never, seen as unknown as ExportSource, { partitionId: 1, number: 1, deploymentPartition: 1 });
+  const hasAfter = (change: Partial<typeof seen>): boolean => {
+    Object.assign(seen, change);
+    answers.changed();
+    return answers.has(1);
+  };
+  expect(hasAfter({ lastPosition: 10, position: 10 })).toBe(false);
+  expect(hasAfter({ role: 'follower', lastPosition: 500 })).toBe(false);
+  expect(hasAfter({ hasLeader: false })).toBe(true);
+  expect(hasAfter({ hasLeader: true, position: 499 })).toBe(false);
+  expect(hasAfter({ position: 500, lastPosition: 600 })).toBe(true);
+  expect(hasAfter({ lastPosition: 700 })).toBe(true);
 });

@@ -35,6 +35,8 @@ export interface LocalAnswersParts {
   readonly damaged?: (partitionId: number, cause: string) => QuestionProblem;
   /** Asks the leader of the partition with this number. */
   readonly leaderStatus?: (number: number) => Promise<PartitionStatus> | undefined;
+  /** Whether another broker leads the partition with this id. Default: none does. */
+  readonly isLedByOther?: (partitionId: number) => boolean;
 }
 
 /** What some partitions answer, and how old it is. */
@@ -53,6 +55,8 @@ export class LocalAnswers {
   readonly #partitions = new Map<number, Attached>();
   /** Partitions whose history is not there yet. */
   readonly #waiting = new Set<number>();
+  /** By partition, the position that the history must reach once after its start; 0 while that is not known. */
+  readonly #goals = new Map<number, number>();
   /** They count as readers of all partitions. */
   readonly #listeners = new Set<() => void>();
   /** Questions that wait for a position. */
@@ -67,18 +71,31 @@ export class LocalAnswers {
   /** Includes a partition in the answers. */
   attach(partition: Pick<Partition, 'status'>, source: ExportSource, numbers: PartitionNumbers): void {
     this.#partitions.set(numbers.number, { partition, source, numbers });
+    this.#goals.set(numbers.number, 0);
   }
 
   /** Leaves a partition out of the answers. */
   detach(number: number): void {
     this.#partitions.delete(number);
+    this.#goals.delete(number);
   }
 
   /** Whether this broker can answer for a partition. A new replica has little at first. */
   has(number: number): boolean {
     const attached = this.#partitions.get(number);
     if (attached === undefined || this.#waiting.has(number)) return false;
-    return attached.partition.status().role !== 'learner' && this.#parts.exporter.isExporting(attached.numbers.partitionId);
+    const [{ role }, { partitionId }] = [attached.partition.status(), attached.numbers];
+    if (role === 'learner' || !this.#parts.exporter.isExporting(partitionId)) return false;
+    return role === 'leader' || this.#hasCaughtUp(attached) || this.#parts.isLedByOther?.(partitionId) !== true;
+  }
+
+  /** A replica votes as soon as it has the log. Its history may then be empty, or about to be replaced by a copy. */
+  #hasCaughtUp({ partition, source, numbers: { number, partitionId } }: Attached): boolean {
+    const known = this.#goals.get(number);
+    if (known === undefined) return true;
+    const goal = known || (partition.status().role === 'learner' ? 0 : source.lastPosition);
+    this.#goals.set(number, goal);
+    return goal > 0 && this.#parts.exporter.position(partitionId) >= goal && this.#goals.delete(number);
   }
 
   /** Says what other brokers can copy of a partition. */
@@ -107,6 +124,7 @@ export class LocalAnswers {
 
   /** Records were exported into the read model. */
   changed(): void {
+    for (const number of this.#goals.keys()) this.#hasCaughtUp(this.#partitions.get(number) as Attached);
     if (this.#listeners.size > 0) this.#read();
     for (const listener of [...this.#listeners, ...this.#waits]) listener();
   }

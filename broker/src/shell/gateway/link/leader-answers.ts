@@ -6,7 +6,7 @@ import { status } from '../../../core/protocol/status.ts';
 import type { Member } from '../../cluster/member.ts';
 import type { LocalReplica } from '../../cluster/replicas/local-replicas.ts';
 import type { Clock } from '../../platform/clock.ts';
-import type { Fleet, LinkAddress, Settings } from '../service/cluster-link.ts';
+import type { Fleet, LinkAddress } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeCommands } from './link-codec.ts';
 import type { LeaderReport } from './member-cluster.ts';
