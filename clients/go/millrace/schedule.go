@@ -11,15 +11,17 @@ import (
 // Overlap says what happens at a time of a schedule while the run before has not ended.
 type Overlap string
 
-// The time does not start; it starts beside the other run; it waits; the other run is canceled.
+// The time does not start; it starts beside the other run; it waits; the other run is canceled. With OverlapAuto, it
+// waits behind a run that is being retried, Missed decides behind one that waits for a worker, and otherwise it does not start.
 const (
 	OverlapSkip    Overlap = "skip"
 	OverlapAllow   Overlap = "allow"
 	OverlapQueue   Overlap = "queue"
 	OverlapReplace Overlap = "replace"
+	OverlapAuto    Overlap = "auto"
 )
 
-// Missed says what happens to the times that have passed in an outage or a pause.
+// Missed says what happens to the times that have passed in an outage. Those of a pause start only with MissedAll.
 type Missed string
 
 // The latest one starts; none starts; the latest 100 start.
@@ -46,7 +48,7 @@ type ScheduleSettings struct {
 	// Variables are anything that encoding/json writes as an object. Each run also gets scheduledAt. In
 	// the answers of Set and Get they are a json.RawMessage.
 	Variables any
-	// Overlap has the default OverlapSkip.
+	// Overlap has the default OverlapAuto.
 	Overlap Overlap
 	// Missed has the default MissedOnce.
 	Missed Missed

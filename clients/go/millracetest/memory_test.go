@@ -97,7 +97,7 @@ var stories = map[string]story{
 		},
 		func(s *stage) {
 			s.after(0)
-			s.publish("missed", 3, 0)
+			s.publish("missed", 3, -1)
 			s.publish("kept", 2, day)
 			s.publish("live", 1, time.Hour)
 			s.Advance(2 * day)

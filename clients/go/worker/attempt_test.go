@@ -299,7 +299,7 @@ func TestRepeatedAttemptStartsFromTheCheckpoints(t *testing.T) {
 		return nil, job.Progress(map[string]int{"page": len(seen), "other": 1})
 	}, []TaskOption{WithInterceptors(thrice), WithTimeout(time.Second), WithVariables("page")}, func(b *bench) {
 		b.expect(endAfter, `save{"other":1,"page":1} save{"other":1,"page":2} complete`)
-		if got := strings.Join(seen, " "); got != `{"page":0}b {"page":1}b {"page":2}b` {
+		if got := strings.Join(seen, " "); got != `{"page":0}b {"other":1,"page":1}b {"other":1,"page":2}b` {
 			t.Errorf("expected the job as delivered, with its checkpoint, but got %s", got)
 		}
 	})

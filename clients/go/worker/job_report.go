@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,11 +16,14 @@ import (
 )
 
 const (
-	// reportEvery is the time between two calls for a job.
+	// reportEvery is the time between two rounds of calls for a job.
 	reportEvery = time.Second
-	// flushTimeout is how long an outcome waits for the last call.
-	flushTimeout = time.Second
-	linesMax     = 100
+	// flushTimeout is how long an outcome waits for the rest, and repeatAfter the pause after a failed call meanwhile.
+	flushTimeout = 30 * time.Second
+	repeatAfter  = 250 * time.Millisecond
+	// linesMax may wait, which is all that the history keeps of a job.
+	linesMax        = 1_000
+	linesPerCallMax = 100
 	// textMax is one character more than the broker keeps, so that it marks the cut.
 	textMax = 1001
 	// unitsMax is the largest number that the broker takes.
@@ -46,7 +50,7 @@ func (j *Job) Report(done, of int64, message string) {
 }
 
 // Logger returns the logger of the worker, with the type and the key of the job. The lines of a handler
-// from the level info on also go to the history of the job, up to 100 a second; see [WithoutJobLogs]. For a
+// from the level info on also go to the history of the job, up to 1,000 a second; see [WithoutJobLogs]. For a
 // Job that a test has made, it is slog.Default().
 func (j *Job) Logger() *slog.Logger {
 	if j.held == nil {
@@ -86,10 +90,11 @@ type reporter struct {
 	sending  chan struct{}
 	warnOnce sync.Once
 
-	mu   sync.Mutex
-	next *millracepb.ReportProgressRequest
-	// dropped counts lines that the broker has not got.
-	dropped uint32
+	mu sync.Mutex
+	// next has the progress and the lines that the broker has not confirmed.
+	next millracepb.ReportProgressRequest
+	// first lines precede those of next. The broker knows of confirmed of them, and the others were dropped.
+	first, confirmed uint32
 	// isDue: a timer is set, or its call is under way. isOff: the broker takes no reports.
 	isDue, isOff bool
 }
@@ -100,13 +105,9 @@ func (r *reporter) change(apply func(next *millracepb.ReportProgressRequest)) {
 	if r.isOff {
 		return
 	}
-	if r.next == nil {
-		r.next = &millracepb.ReportProgressRequest{}
-	}
-	apply(r.next)
+	apply(&r.next)
 	if len(r.next.Lines) > linesMax {
-		r.next.Lines = r.next.Lines[1:]
-		r.dropped++
+		r.forget(nil, r.first+1)
 	}
 	if !r.isDue {
 		r.isDue = true
@@ -114,47 +115,91 @@ func (r *reporter) change(apply func(next *millracepb.ReportProgressRequest)) {
 	}
 }
 
+func (r *reporter) hasNews() bool {
+	return !r.isOff && (r.next.Progress != nil || len(r.next.Lines) > 0) && r.held.session.commands.Err() == nil
+}
+
+func (r *reporter) end() uint32 { return r.first + uint32(len(r.next.Lines)) }
+
+// forget drops this progress, and the lines before number end.
+func (r *reporter) forget(progress *millracepb.JobProgress, end uint32) {
+	if r.next.Progress == progress {
+		r.next.Progress = nil
+	}
+	if end > r.first {
+		r.next.Lines, r.first = r.next.Lines[end-r.first:], end
+	}
+}
+
 func (r *reporter) tick() {
-	r.send(progressTimeout)
+	_ = r.send(r.held.session.commands) // What may still succeed stays for the next round.
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.isDue = r.next != nil; r.isDue {
+	if r.isDue = r.hasNews(); r.isDue {
 		time.AfterFunc(reportEvery, r.tick)
 	}
 }
 
 // flush sends the rest. The reporter may be nil.
 func (r *reporter) flush() {
-	if r != nil {
-		r.send(flushTimeout)
+	if r == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.held.session.commands, flushTimeout)
+	defer cancel()
+	err := r.send(ctx)
+	for isOutage(err) && ctx.Err() == nil {
+		time.Sleep(repeatAfter)
+		err = r.send(ctx)
+	}
+	if err != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.forget(r.next.Progress, r.end())
 	}
 }
 
-func (r *reporter) send(timeout time.Duration) {
-	s := r.held.session
-	ctx, cancel := context.WithTimeout(s.commands, timeout)
-	defer cancel()
+// isOutage reports whether the outcome of the job could not be sent either.
+func isOutage(err error) bool {
+	return errors.Is(err, millrace.Unavailable) || errors.Is(err, millrace.DeadlineExceeded)
+}
+
+// send makes the calls for what is waiting now, until one fails.
+func (r *reporter) send(ctx context.Context) error {
 	select {
 	case r.sending <- struct{}{}:
 		defer func() { <-r.sending }()
 	case <-ctx.Done():
-		return
+		return ctx.Err()
 	}
 	r.mu.Lock()
-	request := r.next
-	if request == nil || r.isOff {
-		r.next = nil
-		r.mu.Unlock()
-		return
+	defer r.mu.Unlock()
+	for end, isFirst := r.end(), true; r.hasNews() && (isFirst || r.first < end); isFirst = false {
+		if err := r.call(ctx); err != nil {
+			return err
+		}
 	}
-	request.DroppedLines, r.next, r.dropped = r.dropped, nil, 0
+	return nil
+}
+
+// call gives up the lock while it waits. Its lines stay until the broker has them, which knows them by the offset.
+func (r *reporter) call(ctx context.Context) error {
+	lines := slices.Clone(r.next.Lines[:min(len(r.next.Lines), linesPerCallMax)])
+	request := &millracepb.ReportProgressRequest{Progress: r.next.Progress, Lines: lines, DroppedLines: r.first - r.confirmed, Offset: new(r.confirmed)}
+	progress, end := r.next.Progress, r.first+uint32(len(lines))
 	r.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
+	defer cancel()
 	delivery := r.held.delivery()
 	request.JobKey, request.LeaseToken = delivery.Key, delivery.GetJobLeaseToken()
-	if _, err := s.reports.ReportProgress(ctx, request, millrace.WithoutRetry()); err != nil {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.dropped += request.DroppedLines + uint32(len(request.Lines))
-		r.isOff = errors.Is(err, millrace.Unimplemented)
+	_, err := r.held.session.reports.ReportProgress(ctx, request, millrace.WithoutRetry())
+	r.mu.Lock()
+	r.isOff = errors.Is(err, millrace.Unimplemented)
+	if err == nil {
+		r.confirmed = end
 	}
+	if !isOutage(err) && !errors.Is(err, millrace.ResourceExhausted) {
+		r.forget(progress, end)
+	}
+	return err
 }

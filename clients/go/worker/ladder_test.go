@@ -263,7 +263,7 @@ func testReports(r *rig) {
 	r.wake(1, time.Hour)
 	r.expectResult(key, "1")
 	r.equal([]int{r.count("<before a=1 error=x secret=[object]>"), r.count("quiet"), r.count("<2 of 3>"), r.count("worker-report-ignored")}, []int{1, 0, 1, 1})
-	r.equal(r.count("<after>")+r.count("<dropped>"), 150)
+	r.equal([]int{r.count("<after>"), r.count("<dropped>")}, []int{150, 0})
 }
 
 func testSchedules(r *rig) {

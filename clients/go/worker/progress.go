@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -87,16 +86,13 @@ func (j *Job) saveProgress(values any) error {
 // checkpoints are the latest values that a job has saved. They are replaced, never changed.
 type checkpoints map[string]json.RawMessage
 
-// remember keeps a checkpoint for the next attempt in this worker, as far as the broker would send it.
+// remember keeps a checkpoint for the next attempt in this worker.
 func (h *heldJob) remember(text string) {
 	if !h.task.hasInterceptors {
 		return
 	}
 	saved := checkpoints{}
 	_ = json.Unmarshal([]byte(text), &saved) // Encode has written it.
-	maps.DeleteFunc(saved, func(name string, _ json.RawMessage) bool {
-		return len(h.task.fetch) > 0 && !slices.Contains(h.task.fetch, name)
-	})
 	all := checkpoints{}
 	if earlier := h.checkpoints.Load(); earlier != nil {
 		maps.Copy(all, *earlier)

@@ -345,7 +345,7 @@ async def test_a_repeated_attempt_starts_from_the_job_and_its_checkpoints() -> N
     await setup.deliver(variables='{"items":[1,2],"text":"a"}')
     await setup.settled()
     first = {"items": [1, 2], "text": "a!", "user": "ann", "try": 1}
-    assert seen == [first, {**first, "try": 2, "page": 1}]
+    assert seen == [first, {**first, "try": 2, "page": 1, "unfetched": 1}]
 
 
 @pytest.mark.parametrize(

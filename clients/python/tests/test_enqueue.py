@@ -182,10 +182,39 @@ async def test_progress_and_the_last_lines_come_before_the_outcome(token: str) -
     setup = Setup(handler, lease=60)
     await setup.deliver(jobLeaseToken=token)
     await setup.settled()
-    assert setup.calls == (["ReportProgress", "CompleteJob"] if token else ["CompleteJob"])
-    for report in setup.requests[:-1]:
-        assert (report.progress.done, report.dropped_lines, len(report.lines)) == (101, 2, 100)
-        assert report.lines[-1].message == "line 101 request=[object]"
+    assert setup.calls == [*(["ReportProgress"] * (2 if token else 0)), "CompleteJob"]
+    if token:
+        first, rest, _ = setup.requests
+        assert (first.progress.done, first.dropped_lines, len(first.lines)) == (101, 0, 100)
+        assert (rest.offset, rest.dropped_lines, len(rest.lines)) == (100, 0, 2)
+        assert rest.lines[-1].message == "line 101 request=[object]"
+
+
+async def test_a_schedule_takes_the_options_of_its_job(broker: TestBroker) -> None:
+    schedules = broker.client.schedules
+    one = await schedules.set(
+        "options", job="rare", every=86_400, on_exhausted="incident", keep_failed=60, queue="slow"
+    )
+    settings = (await broker.client.api.get_schedule("options")).schedule.settings
+    assert settings.job_options is not None
+    assert (one.overlap, settings.queue) == ("auto", "slow")
+    assert not settings.job_options.fail_when_exhausted
+    assert settings.job_options.keep_failed == timedelta(seconds=60)
+    await schedules.remove("options")
+    with pytest.raises(MillraceError, match="only with a job"):
+        await schedules.set("options", process="order", every=60, queue="slow")
+
+
+async def test_an_early_message_waits_for_an_open_run(broker: TestBroker) -> None:
+    run, worker = await broker.client.enqueue("early"), Worker(broker.client)
+    await broker.client.publish_message("paid", "early", {"n": 1})
+
+    @worker.task("early")
+    async def early(job: Job[Any]) -> Any:
+        return await job.wait_for("paid", correlation_key="early")
+
+    async with worker:
+        assert await broker.client.result(run) == {"n": 1}
 
 
 async def test_a_schedule_starts_its_job(broker: TestBroker) -> None:

@@ -49,6 +49,7 @@ var methods = map[string]func(*broker, grpc.ServerStream) error{
 	gatewaypb.Gateway_ThrowError_FullMethodName:       serving((*broker).throwError),
 	gatewaypb.Gateway_UpdateJobTimeout_FullMethodName: serving((*broker).updateJobTimeout),
 	gatewaypb.Gateway_PublishMessage_FullMethodName:   serving((*broker).publishMessage),
+	millracepb.Commands_PublishMessage_FullMethodName: serving((*broker).publishOnce),
 	millracepb.Attempts_SaveCheckpoint_FullMethodName: serving((*broker).saveCheckpoint),
 	millracepb.Attempts_HandOverJob_FullMethodName:    serving((*broker).handOverJob),
 	millracepb.Journal_WriteJournal_FullMethodName:    serving((*broker).writeJournal),

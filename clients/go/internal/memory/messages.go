@@ -23,6 +23,8 @@ type message struct {
 	keptUntil          int64
 	// takers are job types, each of which gets a published message once.
 	takers []string
+	// openBelow is not 0 for an early message: only one run gets it, whose key is lower.
+	openBelow int64
 }
 
 func (b *broker) publishMessage(_ context.Context, request *gatewaypb.PublishMessageRequest) (*gatewaypb.PublishMessageResponse, error) {
@@ -38,6 +40,18 @@ func (b *broker) publishMessage(_ context.Context, request *gatewaypb.PublishMes
 	return &gatewaypb.PublishMessageResponse{Key: b.newKey()}, nil
 }
 
+// earlyMs is how long a broker keeps a message without a time to live.
+const earlyMs = 3_600_000
+
+func (b *broker) publishOnce(ctx context.Context, request *millracepb.PublishMessageRequest) (*millracepb.PublishMessageResponse, error) {
+	place := len(b.messages)
+	answer, err := b.publishMessage(ctx, request.Message)
+	if err == nil && request.GetBufferForOpen() && len(b.messages[place].takers) == 0 {
+		b.messages[place].keptUntil, b.messages[place].openBelow = b.now+earlyMs, answer.Key
+	}
+	return &millracepb.PublishMessageResponse{MessageKey: answer.GetKey()}, err
+}
+
 func (b *broker) fits(m *message, name, correlationKey string) bool {
 	return m.Name == name && m.correlationKey == correlationKey && m.keptUntil > b.now
 }
@@ -45,8 +59,12 @@ func (b *broker) fits(m *message, name, correlationKey string) bool {
 func (r *run) takePublished(entry *openEntry) *millracepb.JournalEntry {
 	wait := entry.GetWait()
 	for _, m := range r.messages {
-		if r.fits(m, cmp.Or(wait.MessageName, entry.Name), wait.CorrelationKey) && !slices.Contains(m.takers, r.jobType) {
+		isForRun := !slices.Contains(m.takers, r.jobType) && (m.openBelow == 0 || r.key < m.openBelow)
+		if r.fits(m, cmp.Or(wait.MessageName, entry.Name), wait.CorrelationKey) && isForRun {
 			m.takers = append(m.takers, r.jobType)
+			if m.openBelow != 0 {
+				m.keptUntil = r.now
+			}
 			return &millracepb.JournalEntry{Value: string(m.Data)}
 		}
 	}

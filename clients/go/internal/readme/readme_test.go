@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -181,24 +182,26 @@ func answer(ctx context.Context, job *worker.Job, _ User) (bool, error) {
 }
 
 func follow(ctx context.Context, client *millrace.Client, key int64) (string, error) {
-	text, execution := "", int32(0)
+	var outputs []api.RunEvent
 	for event, err := range client.API().FollowRun(ctx, api.FollowRunRequest{Ref: api.RunRef{Key: key}}) {
-		if err != nil {
+		switch {
+		case err != nil:
 			return "", err
+		case event.Kind == api.RunEventKindOutput:
+			outputs = append(outputs, event)
+		case event.Kind == api.RunEventKindDiscard: // The code that has emitted this part runs again.
+			outputs = slices.DeleteFunc(outputs, func(one api.RunEvent) bool { return one.Part != nil && *one.Part == *event.Part })
 		}
-		if event.Kind != api.RunEventKindOutput {
-			continue
-		}
-		if *event.Execution > execution { // The step has run again.
-			text, execution = "", *event.Execution
-		}
-		var token Token
-		if err := event.Data.Decode(ctx, &token); err != nil {
-			return "", err
-		}
-		text += token.Text
 	}
-	return text, nil
+	var text strings.Builder
+	for _, output := range outputs {
+		var token Token
+		if err := output.Data.Decode(ctx, &token); err != nil {
+			return "", err
+		}
+		text.WriteString(token.Text)
+	}
+	return text.String(), nil
 }
 
 func TestFollowing(t *testing.T) {

@@ -21,7 +21,7 @@ from millrace._numbers import number_reader
 from millrace._results import as_stored
 from millrace._suspensions import SuspensionCommands
 from millrace._time import Duration, milliseconds, seconds
-from millrace.errors import invalid_argument
+from millrace.errors import MillraceError, invalid_argument
 from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
 from millrace.runs import Runs
@@ -292,15 +292,33 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         correlation_key: str = "",
         variables: Record | None = None,
         *,
-        time_to_live: Duration = 0,
+        time_to_live: Duration | None = None,
         message_id: str = "",
         tenant_id: str | None = None,
     ) -> int:
         """Publish a message, and return its key.
 
         It is kept for `time_to_live`. Until then, a second message with the same `message_id` is
-        refused with ALREADY_EXISTS; so with both, the command is safe to repeat.
+        refused with ALREADY_EXISTS; so with both, the command is safe to repeat. 0 drops it.
+        By default, a message that nothing takes is kept for an hour, but only for the runs and
+        instances that are open now. Zeebe drops it.
         """
+        if time_to_live is None:
+            message = api.PublishMessageRequest(
+                name=name,
+                correlation_key=correlation_key,
+                message_id=message_id,
+                variables=variables,
+                tenant_id=tenant_id,
+            )
+            try:
+                early = await self._caller.api.publish_message_once(message, buffer_for_open=True)
+            except MillraceError as error:
+                if error.code != "UNIMPLEMENTED":
+                    raise
+                time_to_live = 0
+            else:
+                return early.message_key
         # The contract cannot say that only some requests are safe to repeat.
         is_kept = bool(message_id) and milliseconds(time_to_live) > 0
         answer = await self._caller.api_with(is_idempotent=is_kept).publish_message(

@@ -7,17 +7,25 @@ from typing import Any, Literal, cast
 from millrace._caller import Caller
 from millrace._time import Duration, checked_ms, epoch_ms
 from millrace.errors import invalid_argument
-from millrace.jobs import JobDefinition, JobOptions, check_word, definition_of, options_of
+from millrace.jobs import (
+    JobDefinition,
+    JobOptions,
+    OnExhausted,
+    check_word,
+    definition_of,
+    options_of,
+)
 lazy from millrace import api
 lazy from millrace._connection import Connection
 lazy from millrace._numbers import ReadNumber
 lazy from millrace._values import Record
 lazy from millrace.codec import Codec
 
-Overlap = Literal["skip", "allow", "queue", "replace"]
-"""What a time does while the run before has not ended."""
+Overlap = Literal["auto", "skip", "allow", "queue", "replace"]
+"""What a time does while the run before has not ended. `auto` queues it behind a run that is being
+retried, lets `missed` decide behind one that waits for a worker, and otherwise skips it."""
 Missed = Literal["once", "skip", "all"]
-"""Which times start after an outage or a pause: the latest, none, or the latest 100."""
+"""Which times start after an outage: the latest, none, or the latest 100."""
 
 _PAGE_SIZE = 500
 
@@ -123,12 +131,16 @@ class Schedules:
         time_zone: str | None = None,
         every: Duration | None = None,
         variables: Record | None = None,
-        overlap: Overlap = "skip",
+        overlap: Overlap = "auto",
         missed: Missed = "once",
         jitter: Duration = 0,
         attempts: int | None = None,
         backoff: tuple[Duration, Duration] | None = None,
         priority: int | None = None,
+        on_exhausted: OnExhausted | None = None,
+        keep_completed: Duration | None = None,
+        keep_failed: Duration | None = None,
+        queue: str | None = None,
         tenant_id: str | None = None,
     ) -> Schedule:
         """Create a schedule, or replace its settings. A paused one stays paused.
@@ -144,18 +156,31 @@ class Schedules:
             every: in place of `cron`, an interval of at least 1 s. It counts from 1970.
             variables: each run also gets `scheduledAt`, its time as ISO 8601 text in UTC.
             overlap: what a time does while the run before has not ended.
-            missed: which times start after an outage or a pause.
+            missed: which times start after an outage.
             jitter: each run starts up to so much later, but before the next time.
             attempts: as in `JobOptions`.
             backoff: as in `JobOptions`.
             priority: as in `JobOptions`.
+            on_exhausted: as in `JobOptions`.
+            keep_completed: as in `JobOptions`.
+            keep_failed: as in `JobOptions`.
+            queue: as in `JobOptions`.
             tenant_id: default: that of the definition, else that of the client.
 
         """
-        own = JobOptions(attempts=attempts, backoff=backoff, priority=priority, tenant_id=tenant_id)
+        own = JobOptions(
+            attempts=attempts,
+            backoff=backoff,
+            priority=priority,
+            on_exhausted=on_exhausted,
+            keep_completed=keep_completed,
+            keep_failed=keep_failed,
+            queue=queue,
+            tenant_id=tenant_id,
+        )
         definition = definition_of(job or "", own)
-        if not job and (attempts, backoff, priority) != (None, None, None):
-            raise invalid_argument("Expected attempts, backoff and priority only with a job")
+        if not job and own != JobOptions(tenant_id=tenant_id):
+            raise invalid_argument("Expected attempts and the other job options only with a job")
         check_word("overlap", Overlap, overlap)
         check_word("missed", Missed, missed)
         settings = api.ScheduleSettings(
@@ -168,7 +193,8 @@ class Schedules:
             time_zone=time_zone or "",
             every=_checked("every", every or 0),
             variables=cast("dict[str, Any]", variables),
-            overlap=overlap,
+            # Before its upgrade is finalized, a cluster has only a default of its own.
+            overlap=None if overlap == "auto" else overlap,
             missed=missed,
             jitter=_checked("jitter", jitter),
         )
@@ -211,7 +237,7 @@ class Schedules:
         return _schedule_of(answer.schedule, changed=answer.changed)
 
     async def resume(self, id: str, *, tenant_id: str | None = None) -> Schedule:
-        """End a pause. `missed` decides about the times that have passed in it."""
+        """End a pause. The times that have passed in it start only with `missed="all"`."""
         answer = await self._caller.api.resume_schedule(id, tenant_id=tenant_id)
         return _schedule_of(answer.schedule, changed=answer.changed)
 

@@ -9,6 +9,7 @@ use tonic::Code;
 use super::{Client, JobDefinition, Variables};
 use crate::api::rpcs;
 use crate::contract::gateway_protocol as gateway;
+use crate::contract::millrace::v1;
 use crate::run_result::run_result_text;
 use crate::{Error, api};
 
@@ -18,7 +19,7 @@ use crate::{Error, api};
 pub struct Message {
     name: String,
     correlation_key: String,
-    time_to_live: Duration,
+    time_to_live: Option<Duration>,
     id: String,
     variables: Variables,
 }
@@ -35,9 +36,10 @@ impl Message {
         self
     }
 
-    /// How long the message is kept when no instance waits for it. Default: it is not kept.
+    /// How long the message is kept when no instance waits for it; zero drops it. Default: if nothing takes it, it is kept for an hour,
+    /// but only for the runs and instances that are open now. Zeebe drops it.
     pub fn time_to_live(mut self, time: Duration) -> Self {
-        self.time_to_live = time;
+        self.time_to_live = Some(time);
         self
     }
 
@@ -68,18 +70,28 @@ pub struct Failure {
 impl Client {
     /// Publishes a message, and returns its key.
     pub async fn publish_message(&self, message: Message) -> Result<i64, Error> {
+        let time_to_live = message.time_to_live.unwrap_or_default();
         // A second one is refused while the first is kept.
-        let is_repeatable = !message.id.is_empty() && !message.time_to_live.is_zero();
+        let is_repeatable = !message.id.is_empty() && !time_to_live.is_zero();
         let keys: [&str; 3] = [&message.name, &message.correlation_key, &message.id];
         let variables = self.encode_for(&self.tenant_id, message.variables.text()?, &keys).await?;
         let request = gateway::PublishMessageRequest {
             name: message.name,
             correlation_key: message.correlation_key,
-            time_to_live: message.time_to_live.as_millis() as i64,
+            time_to_live: time_to_live.as_millis() as i64,
             message_id: message.id,
             variables,
             tenant_id: self.tenant_id.clone(),
         };
+        if message.time_to_live.is_none() {
+            let mut early =
+                v1::PublishMessageRequest { message: Some(request.clone()), request_id: String::new(), buffer_for_open: Some(true) };
+            match self.send(rpcs::PUBLISH_MESSAGE_ONCE.with_id(&mut early.request_id), early).await {
+                // Zeebe has only its own call.
+                Err(error) if error.code() == Code::Unimplemented => {}
+                answer => return Ok(answer?.message_key),
+            }
+        }
         Ok(self.send(rpcs::PUBLISH_MESSAGE.idempotent(is_repeatable), request).await?.key)
     }
 

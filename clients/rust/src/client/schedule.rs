@@ -12,8 +12,10 @@ use crate::contract::millrace::v1 as wire;
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Overlap {
-    /// The time does not start.
+    /// The time waits behind a run that is being retried. Behind one that waits for a worker, [`Missed`] decides. Otherwise it is skipped.
     #[default]
+    Auto,
+    /// The time does not start.
     Skip,
     /// It starts beside the other run.
     Allow,
@@ -23,7 +25,7 @@ pub enum Overlap {
     Replace,
 }
 
-/// What happens to the times that have passed in an outage or a pause.
+/// What happens to the times that have passed in an outage. Those of a pause start only with `All`.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Missed {
@@ -36,7 +38,8 @@ pub enum Missed {
     All,
 }
 
-const OVERLAPS: [(Overlap, wire::ScheduleOverlap); 4] = [
+const OVERLAPS: [(Overlap, wire::ScheduleOverlap); 5] = [
+    (Overlap::Auto, wire::ScheduleOverlap::Auto),
     (Overlap::Skip, wire::ScheduleOverlap::Skip),
     (Overlap::Allow, wire::ScheduleOverlap::Allow),
     (Overlap::Queue, wire::ScheduleOverlap::Queue),
@@ -87,7 +90,7 @@ impl<Out> NewSchedule<Out> {
         self
     }
 
-    /// Default: [`Overlap::Skip`].
+    /// Default: [`Overlap::Auto`].
     pub fn overlap(mut self, overlap: Overlap) -> Self {
         self.settings.overlap = OVERLAPS.iter().find(|pair| pair.0 == overlap).map_or(0, |pair| pair.1.into());
         self

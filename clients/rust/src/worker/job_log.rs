@@ -15,8 +15,9 @@ use super::session::Session;
 use crate::api::rpcs;
 use crate::contract::millrace::v1 as wire;
 
-/// Lines that wait to be sent. Older ones are dropped, and counted.
-const LINES_MAX: usize = 100;
+/// Lines that wait to be sent: all that the history keeps of a job. Older ones are dropped, and counted.
+const LINES_MAX: usize = 1_000;
+const LINES_PER_CALL_MAX: usize = 100;
 /// One character more than the broker keeps, so that it marks the cut.
 const TEXT_MAX: usize = 1_001;
 /// The largest number that the broker takes.
@@ -25,8 +26,9 @@ const UNITS_MAX: u64 = (1 << 53) - 1;
 const WARNINGS_MAX: usize = 1_000;
 const SEND_AFTER: Duration = Duration::from_secs(1);
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long an outcome waits for the rest.
-const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long an outcome waits for the rest, and the pause after a failed call meanwhile.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(30);
+const REPEAT_AFTER: Duration = Duration::from_millis(250);
 
 /// How serious a line of a job's log is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +53,9 @@ pub(super) struct JobLog {
 struct Unsent {
     progress: Option<wire::JobProgress>,
     lines: VecDeque<wire::LogLine>,
-    dropped: u32,
+    /// How many lines precede the waiting ones, and how many of those the broker knows of. The others were dropped.
+    first: u64,
+    confirmed: u64,
     is_due: bool,
     is_closed: bool,
     has_warned: bool,
@@ -60,6 +64,22 @@ struct Unsent {
 impl Unsent {
     fn is_empty(&self) -> bool {
         self.progress.is_none() && self.lines.is_empty()
+    }
+
+    fn end(&self) -> u64 {
+        self.first + self.lines.len() as u64
+    }
+
+    /// Drops this progress, and the lines before number `end`.
+    fn forget(&mut self, progress: Option<&wire::JobProgress>, end: u64) {
+        self.progress.take_if(|own| Some(&*own) == progress);
+        self.lines.drain(..end.saturating_sub(self.first) as usize);
+        self.first = self.first.max(end);
+    }
+
+    fn clear(&mut self) {
+        self.progress = None;
+        self.forget(None, self.end());
     }
 }
 
@@ -88,7 +108,7 @@ impl<T> Job<T> {
     }
 
     /// Writes a line to `tracing` and to the job's log at the broker, which keeps 1,000 characters of it. The worker sends
-    /// the last 100 lines each second, but no information that a replay of steps repeats.
+    /// up to 1,000 lines each second, but no information that a replay of steps repeats.
     pub fn log(&self, level: LogLevel, message: impl Display) {
         let (job_type, job_key, message) = (&self.job_type, self.key, message.to_string());
         let sent_level = match level {
@@ -150,8 +170,7 @@ impl Claim {
     fn add_line(self: &Arc<Self>, level: wire::LogLevel, message: &str) {
         self.note(|unsent| {
             if unsent.lines.len() == LINES_MAX {
-                unsent.lines.pop_front();
-                unsent.dropped = unsent.dropped.saturating_add(1);
+                unsent.forget(None, unsent.first + 1);
             }
             unsent.lines.push_back(wire::LogLine { level: level.into(), message: cut(&self.coding.redact_line(message)) });
         });
@@ -173,7 +192,8 @@ impl Claim {
         let Some(log) = self.log.get() else { return };
         loop {
             sleep(SEND_AFTER).await;
-            self.send_log(log).await;
+            // What may still succeed stays for the next round.
+            let _ = self.send_log(log).await;
             let mut unsent = log.lock();
             if unsent.is_empty() {
                 unsent.is_due = false;
@@ -187,34 +207,62 @@ impl Claim {
         self.flush_output().await;
         let Some(log) = self.log.get() else { return };
         log.lock().is_closed |= is_last;
-        // Boxed, so that the futures of jobs without a log stay small. A log never holds a job up for long.
-        let _ = Box::pin(timeout(FLUSH_TIMEOUT, self.send_log(log))).await;
-    }
-
-    async fn send_log(&self, log: &JobLog) {
-        let _call = log.call.lock().await;
-        let (progress, lines, dropped_lines) = {
-            let mut unsent = log.lock();
-            if unsent.is_empty() {
-                return;
+        let rest = async {
+            while self.send_log(log).await.is_err_and(is_outage) {
+                sleep(REPEAT_AFTER).await;
             }
-            (unsent.progress.take(), Vec::from(std::mem::take(&mut unsent.lines)), std::mem::take(&mut unsent.dropped))
         };
-        let Some(session) = self.session.upgrade() else { return };
-        let Some(lease_token) = session.lock().claimed(self).and_then(|held| held.token.clone()) else { return };
-        let count = dropped_lines.saturating_add(lines.len() as u32);
-        let request = wire::ReportProgressRequest { job_key: self.key, lease_token, progress, lines, dropped_lines, offset: None };
-        let call = session.client.once(rpcs::REPORT_PROGRESS, request);
-        let code = match timeout(SEND_TIMEOUT, call).await {
-            Ok(Ok(_)) => return,
-            Ok(Err(error)) => error.code(),
-            Err(_) => Code::DeadlineExceeded,
-        };
-        debug!(job_key = self.key, status = ?code, "progress and log lines not written");
-        let mut unsent = log.lock();
-        unsent.dropped = unsent.dropped.saturating_add(count);
-        if code == Code::Unimplemented {
-            *unsent = Unsent { is_closed: true, ..Unsent::default() };
+        // Boxed, so that the futures of jobs without a log stay small.
+        let _ = Box::pin(timeout(FLUSH_TIMEOUT, rest)).await;
+        if is_last {
+            log.lock().clear();
         }
     }
+
+    /// Makes the calls for what is waiting now, until one fails.
+    async fn send_log(&self, log: &JobLog) -> Result<(), Code> {
+        let _call = log.call.lock().await;
+        let end = log.lock().end();
+        while self.call_log(log).await? < end {}
+        Ok(())
+    }
+
+    /// Returns the number behind the lines of the call. They stay until the broker has them, which knows them by the offset.
+    async fn call_log(&self, log: &JobLog) -> Result<u64, Code> {
+        let session = self.session.upgrade();
+        let token = session.as_ref().and_then(|session| session.lock().claimed(self).and_then(|held| held.token.clone()));
+        let (session, request, end) = {
+            let mut unsent = log.lock();
+            let Some((session, lease_token)) = session.zip(token).filter(|_| !unsent.is_empty()) else {
+                unsent.clear();
+                return Ok(unsent.first);
+            };
+            let lines: Vec<_> = unsent.lines.iter().take(LINES_PER_CALL_MAX).cloned().collect();
+            let end = unsent.first + lines.len() as u64;
+            let dropped_lines = u32::try_from(unsent.first - unsent.confirmed).unwrap_or(u32::MAX);
+            let (progress, offset) = (unsent.progress.clone(), u32::try_from(unsent.confirmed).ok());
+            (session, wire::ReportProgressRequest { job_key: self.key, lease_token, progress, lines, dropped_lines, offset }, end)
+        };
+        let progress = request.progress.clone();
+        let answer = timeout(SEND_TIMEOUT, session.client.once(rpcs::REPORT_PROGRESS, request)).await;
+        let result = answer.map_or(Err(Code::DeadlineExceeded), |answer| answer.map(|_| end).map_err(|error| error.code()));
+        let mut unsent = log.lock();
+        match result {
+            Ok(_) => unsent.confirmed = end,
+            Err(code) => debug!(job_key = self.key, status = ?code, "progress and log lines not written"),
+        }
+        if !result.is_err_and(|code| is_outage(code) || code == Code::ResourceExhausted) {
+            unsent.forget(progress.as_ref(), end);
+        }
+        if result == Err(Code::Unimplemented) {
+            unsent.is_closed = true;
+            unsent.clear();
+        }
+        result
+    }
+}
+
+/// Whether the outcome of the job could not be sent either.
+fn is_outage(code: Code) -> bool {
+    matches!(code, Code::Unavailable | Code::DeadlineExceeded)
 }

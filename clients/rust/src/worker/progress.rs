@@ -127,8 +127,7 @@ impl Claim {
             if queue.is_closed {
                 return Err(ENDED.to_owned());
             }
-            let fetched = &session.tasks[self.task].variables;
-            queue.latest.extend(members.clone().into_iter().filter(|(name, _)| fetched.is_empty() || fetched.contains(name)));
+            queue.latest.extend(members.clone());
             queue.waiting.extend(members);
             queue.in_step = in_step;
             self.has_step_checkpoint.fetch_or(in_step, Relaxed);

@@ -98,5 +98,5 @@ pub async fn run(client: &Client, address: &str) {
         assert_eq!((event.data.read::<Value>().unwrap(), event.step.as_deref()), (json!({ "n": n }), Some("write:all")));
     }
     let rest = outputs(&case, address, &all[TOKENS].cursor).await;
-    assert_eq!((rest.len(), rest[0].name.as_str(), rest[0].execution), (1, "end", Some(2)));
+    assert_eq!((rest.len(), rest[0].name.as_str(), rest[0].execution), (1, "end", Some(1)));
 }

@@ -120,16 +120,15 @@ async fn follow(client: &millrace::Client, key: i64) -> Result<String, Box<dyn s
     use millrace::api::{FollowRunRequest, RunEventKind, RunRef};
 
     let mut events = client.api().follow_run(FollowRunRequest::new(RunRef::new().key(key)));
-    let (mut text, mut execution) = (String::new(), None);
+    let mut parts = std::collections::BTreeMap::<_, String>::new();
     while let Some(event) = events.try_next().await? {
         if event.kind == RunEventKind::Output {
-            if event.execution > execution {
-                (text, execution) = (String::new(), event.execution); // The step has run again.
-            }
-            text += &event.data.read::<Token>()?.text;
+            parts.entry(event.part).or_default().push_str(&event.data.read::<Token>()?.text);
+        } else if event.kind == RunEventKind::Discard {
+            parts.remove(&event.part); // The code that has emitted this part runs again.
         }
     }
-    Ok(text)
+    Ok(parts.into_values().collect())
 }
 
 #[tokio::test]

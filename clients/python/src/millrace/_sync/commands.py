@@ -94,14 +94,16 @@ class SyncCommands:
         correlation_key: str = "",
         variables: Record | None = None,
         *,
-        time_to_live: Duration = 0,
+        time_to_live: Duration | None = None,
         message_id: str = "",
         tenant_id: str | None = None,
     ) -> int:
         """Publish a message, and return its key.
 
         It is kept for `time_to_live`. Until then, a second message with the same `message_id` is
-        refused with ALREADY_EXISTS; so with both, the command is safe to repeat.
+        refused with ALREADY_EXISTS; so with both, the command is safe to repeat. 0 drops it.
+        By default, a message that nothing takes is kept for an hour, but only for the runs and
+        instances that are open now. Zeebe drops it.
         """
         return _run(self._inner.publish_message(name, correlation_key, variables, time_to_live=time_to_live, message_id=message_id, tenant_id=tenant_id))
 
@@ -314,7 +316,10 @@ class SyncRuns:
         tags: Sequence[str] = (),
         after: str = "",
     ) -> Iterator[api.RunChange]:
-        """Iterate over the open runs, and then over each one that changes. See `events`."""
+        """Iterate over the open runs, and then over each one that changes. See `events`.
+
+        One that leaves `state`, is deleted, or gets a new key by a retry comes with `removed`.
+        """
         return _iterate(self._inner.watch(job, state=state, tags=tags, after=after))
 
     def retry(self, run: _RunHandle | RunId, *, from_step: str = "") -> api.Run:
@@ -363,12 +368,16 @@ class SyncSchedules:
         time_zone: str | None = None,
         every: Duration | None = None,
         variables: Record | None = None,
-        overlap: Overlap = "skip",
+        overlap: Overlap = "auto",
         missed: Missed = "once",
         jitter: Duration = 0,
         attempts: int | None = None,
         backoff: tuple[Duration, Duration] | None = None,
         priority: int | None = None,
+        on_exhausted: OnExhausted | None = None,
+        keep_completed: Duration | None = None,
+        keep_failed: Duration | None = None,
+        queue: str | None = None,
         tenant_id: str | None = None,
     ) -> Schedule:
         """Create a schedule, or replace its settings. A paused one stays paused.
@@ -384,15 +393,19 @@ class SyncSchedules:
             every: in place of `cron`, an interval of at least 1 s. It counts from 1970.
             variables: each run also gets `scheduledAt`, its time as ISO 8601 text in UTC.
             overlap: what a time does while the run before has not ended.
-            missed: which times start after an outage or a pause.
+            missed: which times start after an outage.
             jitter: each run starts up to so much later, but before the next time.
             attempts: as in `JobOptions`.
             backoff: as in `JobOptions`.
             priority: as in `JobOptions`.
+            on_exhausted: as in `JobOptions`.
+            keep_completed: as in `JobOptions`.
+            keep_failed: as in `JobOptions`.
+            queue: as in `JobOptions`.
             tenant_id: default: that of the definition, else that of the client.
 
         """
-        return _run(self._inner.set(id, job=job, process=process, cron=cron, time_zone=time_zone, every=every, variables=variables, overlap=overlap, missed=missed, jitter=jitter, attempts=attempts, backoff=backoff, priority=priority, tenant_id=tenant_id))
+        return _run(self._inner.set(id, job=job, process=process, cron=cron, time_zone=time_zone, every=every, variables=variables, overlap=overlap, missed=missed, jitter=jitter, attempts=attempts, backoff=backoff, priority=priority, on_exhausted=on_exhausted, keep_completed=keep_completed, keep_failed=keep_failed, queue=queue, tenant_id=tenant_id))
 
     def get(self, id: str, *, tenant_id: str | None = None) -> Schedule:
         """Return a schedule with its next time and its last run."""
@@ -412,7 +425,7 @@ class SyncSchedules:
         return _run(self._inner.pause(id, tenant_id=tenant_id))
 
     def resume(self, id: str, *, tenant_id: str | None = None) -> Schedule:
-        """End a pause. `missed` decides about the times that have passed in it."""
+        """End a pause. The times that have passed in it start only with `missed="all"`."""
         return _run(self._inner.resume(id, tenant_id=tenant_id))
 
     def run(self, id: str, *, tenant_id: str | None = None) -> ScheduleRun:

@@ -66,10 +66,9 @@ class _Calls:
                     variables[name] = _copied(value)
         held = self._held
         if held.checkpoints is not None:
-            fetch = held.job_type.fetch
             saved = load_variables(held.checkpoints.saved(), held.job_type.read_number)
             saved = without_envelopes(saved) if held.codec is None else held.codec.unpack(saved)
-            variables.update({n: value for n, value in saved.items() if not fetch or n in fetch})
+            variables.update(saved)
         return again
 
 

@@ -1,6 +1,7 @@
 """Sends the progress and the log lines of one job to the broker."""
 
 import asyncio
+import itertools
 import logging
 import threading
 from collections import deque
@@ -19,19 +20,24 @@ _REPORT = Method(
 )
 
 _INTERVAL = 1.0
-"""Least time between two calls, in seconds. Only the last call of an attempt comes earlier."""
+"""Least time between two rounds of calls, in seconds. Only the last of an attempt comes earlier."""
 _CALL_MAX = 10.0
 """Longest time of a call, in seconds."""
-_FLUSH_MAX = 1.0
+_FLUSH_MAX = 30.0
 """Longest time for which an outcome waits for the reports before it, in seconds."""
-_LINES_MAX = 100
-"""Lines of one call. Older ones are dropped."""
+_REPEAT_AFTER = 0.25
+"""The pause before a call is repeated while an outcome waits, in seconds."""
+_LINES_MAX = 1_000
+"""Lines that wait: all that the history keeps of a job. Older ones are dropped."""
+_LINES_PER_CALL_MAX = 100
+_OUTAGES = ("UNAVAILABLE", "DEADLINE_EXCEEDED")
+"""After these, the outcome could not be sent either."""
 _SEALED_BYTES_MAX = 400
 """The envelope of a sealed text with so many bytes is not cut by the broker."""
 _TEXT_MAX = 1_000
 """Characters of a text that the broker keeps. It marks one that is longer."""
 _COUNT_MAX = 2**53 - 1
-_DROPPED_MAX = 2**32 - 1
+_COUNTED_LINES_MAX = 2**32 - 1
 
 
 class Reporter:
@@ -42,7 +48,9 @@ class Reporter:
         self._lock = threading.RLock()
         self._progress: pb.JobProgress | None = None
         self._lines: deque[pb.LogLine] = deque(maxlen=_LINES_MAX)
-        self._dropped = 0
+        # How many lines precede the waiting ones, and how many of those the broker knows of.
+        self._first = self._confirmed = 0
+        self._failure: str | None = None
         self._is_planned = False
         self._timer: asyncio.TimerHandle | None = None
         self._sending: asyncio.Task[None] | None = None
@@ -67,7 +75,7 @@ class Reporter:
         serious = pb.LOG_LEVEL_ERROR if level >= logging.ERROR else pb.LOG_LEVEL_WARN
         kind = serious if level >= logging.WARNING else pb.LOG_LEVEL_INFO
         with self._lock:
-            self._dropped += len(self._lines) == _LINES_MAX
+            self._first += len(self._lines) == _LINES_MAX
             self._lines.append(pb.LogLine(level=kind, message=self._sendable(text)))
             self._plan()
 
@@ -77,10 +85,29 @@ class Reporter:
             await asyncio.wait((self._held.runner.spawn(self._send_rest()),), timeout=_FLUSH_MAX)
 
     async def _send_rest(self) -> None:
-        for _ in ("the call under way", "the rest"):
+        runner = self._held.runner
+        deadline = runner.loop.time() + _FLUSH_MAX
+        if self._sending is not None:
+            await asyncio.wait((self._sending,))
+        while True:
             self._send()
             if self._sending is not None:
                 await asyncio.wait((self._sending,))
+            is_over = runner.is_aborted or runner.loop.time() >= deadline
+            if is_over or self._failure not in _OUTAGES:
+                break
+            await asyncio.sleep(_REPEAT_AFTER)
+        if self._failure is not None:
+            with self._lock:
+                self._forget(self._progress, self._first + len(self._lines))
+                self._failure = None
+
+    def _forget(self, progress: pb.JobProgress | None, end: int) -> None:
+        if self._progress is progress:
+            self._progress = None
+        while self._first < end:
+            self._lines.popleft()
+            self._first += 1
 
     def _has_news(self) -> bool:
         return not self._is_unsupported and (self._progress is not None or bool(self._lines))
@@ -100,33 +127,43 @@ class Reporter:
             self._timer.cancel()
             self._timer = None
         if self._sending is None and self._has_news() and not self._held.runner.is_aborted:
-            self._sending = self._held.runner.spawn(self._call())
+            self._sending = self._held.runner.spawn(self._round())
+
+    async def _round(self) -> None:
+        end = self._first + len(self._lines)
+        await self._call()
+        while self._failure is None and self._first < end:
+            await self._call()
+        with self._lock:
+            self._sending, self._is_planned = None, False
+            self._plan()
 
     async def _call(self) -> None:
-        """Make one call. It is not repeated, because it may have been written."""
+        """Make one call. Lines stay until the broker has them, which knows them by the offset."""
         wire = self._held.wire
         with self._lock:
+            progress = self._progress
             request = pb.ReportProgressRequest(
                 job_key=wire.key,
                 lease_token=wire.jobLeaseToken,
-                progress=self._progress,
-                lines=self._lines,
-                dropped_lines=min(self._dropped, _DROPPED_MAX),
+                progress=progress,
+                lines=itertools.islice(self._lines, _LINES_PER_CALL_MAX),
+                dropped_lines=min(self._first - self._confirmed, _COUNTED_LINES_MAX),
+                offset=self._confirmed if self._confirmed <= _COUNTED_LINES_MAX else None,
             )
-            self._progress, self._dropped = None, 0
-            self._lines.clear()
-        lost = 0
+            end = self._first + len(request.lines)
         try:
             connection = self._held.runner._connection
             await connection.call(_REPORT, request, deadline=_CALL_MAX, is_repeated=False)
+            self._confirmed, self._failure = end, None
         except MillraceError as error:
-            lost = request.dropped_lines + len(request.lines)
+            self._failure = error.code
             self._is_unsupported = error.code == "UNIMPLEMENTED"
             logger.debug("progress and log lines of job %s not sent: %s", wire.key, error)
+            if error.code in {*_OUTAGES, "RESOURCE_EXHAUSTED"}:
+                return
         with self._lock:
-            self._dropped += lost
-            self._sending, self._is_planned = None, False
-            self._plan()
+            self._forget(progress, end)
 
     def _sendable(self, given: object) -> str:
         codec = self._held.codec

@@ -24,7 +24,7 @@ final class Checkpoints {
   private final ReentrantLock lock = new ReentrantLock();
   private volatile boolean isClosed;
 
-  /** The JSON text of each variable that was saved and that the job type fetches. */
+  /** The JSON text of each variable that was saved. */
   private volatile Map<String, String> saved = Map.of();
 
   Checkpoints(Session session, Held job) {
@@ -116,12 +116,8 @@ final class Checkpoints {
   }
 
   private void remember(String variables) {
-    var fetched = session.tasks.get(job.task).options().variables;
     var merged = new LinkedHashMap<>(saved);
     merged.putAll(JsonMembers.of(variables));
-    if (!fetched.isEmpty()) {
-      merged.keySet().retainAll(fetched);
-    }
     saved = merged;
   }
 

@@ -13,6 +13,7 @@ public final class Message {
   final String name;
   String correlationKey = "";
   Duration timeToLive = Duration.ZERO;
+  boolean hasTimeToLive;
   String id = "";
   Object variables;
 
@@ -33,9 +34,14 @@ public final class Message {
     return this;
   }
 
-  /** How long the message is kept when no instance waits for it. Default: it is not kept. */
+  /**
+   * How long the message is kept when no instance waits for it; zero drops it. Default: if nothing
+   * takes it, it is kept for an hour, but only for the runs and instances that are open now. Zeebe
+   * drops it.
+   */
   public Message timeToLive(Duration timeToLive) {
     this.timeToLive = timeToLive;
+    hasTimeToLive = true;
     return this;
   }
 

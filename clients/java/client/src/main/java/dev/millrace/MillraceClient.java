@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.millrace.api.CreateProcessInstanceWithResultRequest;
 import dev.millrace.api.EvaluateDecisionRequest;
 import dev.millrace.api.MillraceApi;
+import dev.millrace.api.PublishMessageRequest;
 import dev.millrace.api.TopologyRequest;
 import dev.millrace.api.WireCalls;
 import dev.millrace.contract.gateway.CompleteJobRequest;
@@ -333,15 +334,24 @@ public final class MillraceClient implements AutoCloseable {
 
   /** Publishes a message, and returns its key. */
   public long publishMessage(Message message) {
-    return api()
-        .publishMessage(
-            call ->
-                call.name(message.name)
-                    .correlationKey(message.correlationKey)
-                    .timeToLive(message.timeToLive)
-                    .messageId(message.id)
-                    .variables(message.variables))
-        .key();
+    var request =
+        new PublishMessageRequest()
+            .name(message.name)
+            .correlationKey(message.correlationKey)
+            .timeToLive(message.timeToLive)
+            .messageId(message.id)
+            .variables(message.variables);
+    if (!message.hasTimeToLive) {
+      try {
+        return api().publishMessageOnce(it -> it.message(request).bufferForOpen(true)).messageKey();
+      } catch (MillraceException e) {
+        // Zeebe has only its own call.
+        if (e.code() != ErrorCode.UNIMPLEMENTED) {
+          throw e;
+        }
+      }
+    }
+    return api().publishMessage(request).key();
   }
 
   /** Sends a signal to all elements that wait for it, and returns its key. */

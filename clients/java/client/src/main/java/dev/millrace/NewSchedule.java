@@ -21,10 +21,15 @@ public final class NewSchedule {
     /** It waits. */
     QUEUE,
     /** The other run is cancelled. */
-    REPLACE
+    REPLACE,
+    /**
+     * It waits behind a run that is being retried. Behind one that waits for a worker, {@link
+     * Missed} decides. Otherwise it does not start.
+     */
+    AUTO
   }
 
-  /** Which of the times start that have passed in an outage or a pause. */
+  /** Which of the times start that have passed in an outage. After a pause, only ALL has any. */
   public enum Missed {
     /** The latest one. */
     ONCE,
@@ -86,7 +91,7 @@ public final class NewSchedule {
     return this;
   }
 
-  /** Default: {@link Overlap#SKIP}. */
+  /** Default: {@link Overlap#AUTO}. */
   public NewSchedule overlap(Overlap overlap) {
     settings.setOverlap(ScheduleOverlap.valueOf("SCHEDULE_OVERLAP_" + overlap));
     return this;

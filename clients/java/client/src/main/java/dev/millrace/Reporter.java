@@ -8,18 +8,27 @@ import dev.millrace.contract.v1.ReportProgressRequest;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Sends the progress and the log lines of one job, at most once a second. */
+/** Sends the progress and the log lines of one job, in one round of calls a second. */
 final class Reporter {
-  private static final int LINES_MAX = 100;
+  /** Lines that wait: all that the history keeps of a job. */
+  private static final int LINES_MAX = 1_000;
+
+  private static final int LINES_PER_CALL_MAX = 100;
+
+  /** After these, the outcome could not be sent either. */
+  private static final Set<ErrorCode> OUTAGES =
+      Set.of(ErrorCode.UNAVAILABLE, ErrorCode.DEADLINE_EXCEEDED);
 
   /** One more than the broker keeps, so that it marks the cut. */
   private static final int TEXT_MAX = 1_001;
 
   private static final long PAUSE_MS = 1_000;
-  private static final long FLUSH_MS = 1_000;
+  private static final long FLUSH_MS = 30_000;
+  private static final long REPEAT_MS = 250;
   private static final long NUMBER_MAX = (1L << 53) - 1;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -27,7 +36,15 @@ final class Reporter {
   private final Held job;
   private final Deque<LogLine> lines = new ArrayDeque<>();
   private JobProgress progress;
-  private int dropped;
+
+  /** How many lines precede the waiting ones, and how many of those the broker knows of. */
+  private long first;
+
+  private long confirmed;
+
+  /** Of the last call; null if it has succeeded. */
+  private volatile ErrorCode failure;
+
   private boolean isScheduled;
   private boolean isClosed;
   private boolean hasWarned;
@@ -63,8 +80,7 @@ final class Reporter {
       return;
     }
     if (lines.size() == LINES_MAX) {
-      lines.remove();
-      dropped++;
+      forget(null, first + 1);
     }
     lines.add(LogLine.newBuilder().setLevel(level).setMessage(cut(message)).build());
     schedule();
@@ -86,45 +102,102 @@ final class Reporter {
     return sent;
   }
 
-  private synchronized ReportProgressRequest take() {
-    isScheduled = false;
-    if (progress == null && lines.isEmpty()) {
-      return null;
+  private synchronized boolean hasNews() {
+    return progress != null || !lines.isEmpty();
+  }
+
+  private synchronized long end() {
+    return first + lines.size();
+  }
+
+  /** Drops this progress, and the lines before a number. */
+  private synchronized void forget(JobProgress done, long end) {
+    if (done != null && done.equals(progress)) {
+      progress = null;
     }
-    var wire = job.wire;
-    var request =
-        ReportProgressRequest.newBuilder()
-            .setJobKey(wire.getKey())
-            .setLeaseToken(wire.getJobLeaseToken())
-            .addAllLines(lines)
-            .setDroppedLines(dropped);
-    if (progress != null) {
-      request.setProgress(progress);
+    for (; first < end; first++) {
+      lines.remove();
     }
-    progress = null;
-    lines.clear();
-    dropped = 0;
-    return request.build();
   }
 
   private void send() {
-    var request = take();
-    if (request == null) {
-      return;
+    long end;
+    synchronized (this) {
+      isScheduled = false;
+      end = end();
     }
-    try {
-      session.client.callOnce(ProgressGrpc.getReportProgressMethod(), request, TIMEOUT);
-    } catch (RuntimeException e) {
-      synchronized (this) {
-        dropped += request.getLinesCount() + request.getDroppedLines();
-        isClosed |= MillraceException.of(e, "").code() == ErrorCode.UNIMPLEMENTED;
+    failure = null;
+    boolean hasMore = hasNews();
+    while (hasMore) {
+      hasMore = call() < end && failure == null;
+    }
+    synchronized (this) {
+      if (hasNews() && !isClosed) {
+        schedule();
       }
     }
   }
 
-  /** Sends the rest, and waits a moment for that. */
+  /**
+   * Returns the number behind the lines of the call. They stay until the broker has them, which
+   * knows them by the offset.
+   */
+  private long call() {
+    var request = ReportProgressRequest.newBuilder();
+    JobProgress latest;
+    long end;
+    synchronized (this) {
+      var wire = job.wire;
+      request
+          .setJobKey(wire.getKey())
+          .setLeaseToken(wire.getJobLeaseToken())
+          .addAllLines(lines.stream().limit(LINES_PER_CALL_MAX).toList())
+          .setDroppedLines((int) (first - confirmed))
+          .setOffset((int) confirmed);
+      latest = progress;
+      end = first + request.getLinesCount();
+    }
+    if (latest != null) {
+      request.setProgress(latest);
+    }
+    try {
+      session.client.callOnce(ProgressGrpc.getReportProgressMethod(), request.build(), TIMEOUT);
+      synchronized (this) {
+        confirmed = end;
+      }
+    } catch (RuntimeException e) {
+      var code = MillraceException.of(e, "").code();
+      failure = code;
+      if (OUTAGES.contains(code) || code == ErrorCode.RESOURCE_EXHAUSTED) {
+        return end;
+      }
+      synchronized (this) {
+        isClosed |= code == ErrorCode.UNIMPLEMENTED;
+      }
+    }
+    forget(latest, end);
+    return end;
+  }
+
+  /** Sends the rest, and waits for that through a short outage. */
   void flush() {
-    new Stop().await(sendNext().copy(), FLUSH_MS);
+    var stop = new Stop();
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FLUSH_MS);
+    for (long leftMs = FLUSH_MS; leftMs > 0; ) {
+      stop.await(sendNext().copy(), leftMs);
+      var code = failure;
+      if (code == null) {
+        return;
+      }
+      if (!OUTAGES.contains(code) || Thread.currentThread().isInterrupted()) {
+        break;
+      }
+      stop.pause(REPEAT_MS);
+      leftMs = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+    }
+    synchronized (this) {
+      forget(progress, end());
+    }
   }
 
   /** Sends the rest, and ignores what comes later. */

@@ -45,6 +45,7 @@ final class MemoryGateway extends HandlerRegistry {
     add(RunsGrpc.getCancelRunMethod(), runs::cancel);
     add(CommandsGrpc.getAdvanceClockMethod(), runs::advance);
     add(GatewayGrpc.getPublishMessageMethod(), runs::publish);
+    add(CommandsGrpc.getPublishMessageMethod(), runs::publishOnce);
     add(GatewayGrpc.getActivateJobsMethod(), runs::activate);
     add(
         JournalGrpc.getWriteJournalMethod(),

@@ -32,6 +32,7 @@ final class MemoryJournal {
 
   final MemoryCalls calls;
   private final MemoryRuns runs;
+  private final long runKey;
   private final List<SendToRunRequest> mailbox;
   private final Runnable onSettled;
   private final JournalState.Builder state = JournalState.newBuilder();
@@ -44,8 +45,9 @@ final class MemoryJournal {
   private boolean hasProgress;
   private boolean hasUndos;
 
-  MemoryJournal(MemoryRuns runs, List<SendToRunRequest> mailbox, Runnable onSettled) {
+  MemoryJournal(MemoryRuns runs, long runKey, List<SendToRunRequest> mailbox, Runnable onSettled) {
     this.runs = runs;
+    this.runKey = runKey;
     this.mailbox = mailbox;
     this.onSettled = onSettled;
     this.calls = new MemoryCalls(runs, this::settle);
@@ -119,7 +121,7 @@ final class MemoryJournal {
     } else if (hasLostRace(entry)) {
       settle(id, LOST);
     } else if (entry.hasWait()) {
-      runs.offerKept(this::offer);
+      runs.offerKept(runKey, this::offer);
     } else if (entry.hasCall()) {
       calls.start(id, entry.getCall());
     } else if (entry.hasCallAll()) {

@@ -86,7 +86,7 @@ final class MemoryRun {
 
   private void begin(String input) {
     jobKey = runs.nextKey();
-    journal = new MemoryJournal(runs, mailbox, this::wake);
+    journal = new MemoryJournal(runs, key, mailbox, this::wake);
     variables = objectOf(input);
     retries = attempts;
     attempt = 1;

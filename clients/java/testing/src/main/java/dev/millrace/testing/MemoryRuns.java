@@ -42,7 +42,11 @@ final class MemoryRuns {
   /** How often a call that waits looks whether it was cancelled. */
   private static final long CANCEL_CHECK_MS = 100;
 
-  private record Kept(PublishMessageRequest message, long untilMs) {}
+  /** How long a broker keeps a message without a time to live. */
+  private static final long EARLY_MS = 3_600_000;
+
+  /** Only a run with a key below {@code openBelow} gets it. */
+  private record Kept(PublishMessageRequest message, long untilMs, long openBelow) {}
 
   private final List<MemoryRun> all = new ArrayList<>();
   private final List<Kept> messages = new ArrayList<>();
@@ -138,9 +142,20 @@ final class MemoryRuns {
     return AdvanceClockResponse.newBuilder().setTimeMs(nowMs).build();
   }
 
-  /** As at a broker, one run of each job type gets the message. It is kept only if none does. */
   PublishMessageResponse publish(PublishMessageRequest message) {
+    return PublishMessageResponse.newBuilder().setKey(offer(message, false)).build();
+  }
+
+  dev.millrace.contract.v1.PublishMessageResponse publishOnce(
+      dev.millrace.contract.v1.PublishMessageRequest request) {
+    long key = offer(request.getMessage(), request.getBufferForOpen());
+    return dev.millrace.contract.v1.PublishMessageResponse.newBuilder().setMessageKey(key).build();
+  }
+
+  /** As at a broker, one run of each job type gets the message. It is kept only if none does. */
+  private long offer(PublishMessageRequest message, boolean isEarly) {
     awaitIdle();
+    long key = nextKey();
     var takers = new HashSet<String>();
     for (var run : all) {
       if (!takers.contains(run.type()) && run.offer(message)) {
@@ -148,16 +163,17 @@ final class MemoryRuns {
       }
     }
     if (takers.isEmpty()) {
-      messages.add(new Kept(message, nowMs + message.getTimeToLive()));
+      long keptMs = isEarly ? EARLY_MS : message.getTimeToLive();
+      messages.add(new Kept(message, nowMs + keptMs, isEarly ? key : Long.MAX_VALUE));
     }
-    return PublishMessageResponse.newBuilder().setKey(nextKey()).build();
+    return key;
   }
 
   /** Offers the kept messages to a new wait, until it takes one. */
-  void offerKept(Predicate<PublishMessageRequest> takes) {
+  void offerKept(long runKey, Predicate<PublishMessageRequest> takes) {
     messages.removeIf(kept -> kept.untilMs() <= nowMs);
     messages.stream()
-        .filter(kept -> takes.test(kept.message()))
+        .filter(kept -> runKey < kept.openBelow() && takes.test(kept.message()))
         .findFirst()
         .ifPresent(messages::remove);
   }

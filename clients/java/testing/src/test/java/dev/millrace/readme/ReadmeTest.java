@@ -163,19 +163,20 @@ class ReadmeTest {
   }
 
   String follow(MillraceClient client, long key) {
-    // A step that runs again emits with a higher execution.
+    // A discard says that the code which has emitted a part runs again.
     var parts = new TreeMap<Integer, String>();
     try (var events = client.api().followRun(it -> it.ref(ref -> ref.key(key)))) {
-      events
-          .filter(event -> event.kind() == RunEventKind.OUTPUT)
-          .forEach(
-              event ->
-                  parts.merge(
-                      event.execution().orElseThrow(),
-                      event.data().as(Token.class).text(),
-                      String::concat));
+      events.forEach(
+          event -> {
+            int part = event.part().orElse(0);
+            if (event.kind() == RunEventKind.OUTPUT) {
+              parts.merge(part, event.data().as(Token.class).text(), String::concat);
+            } else if (event.kind() == RunEventKind.DISCARD) {
+              parts.remove(part);
+            }
+          });
     }
-    return parts.lastEntry().getValue();
+    return String.join("", parts.values());
   }
 
   @Test

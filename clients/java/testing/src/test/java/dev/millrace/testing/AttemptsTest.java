@@ -149,7 +149,7 @@ class AttemptsTest {
     var builder = worker().intercept(this::retry);
     try (var ignored = builder.handle(type, pages, task -> task.variables("page")).start()) {
       var result = run();
-      assertEquals("{\"page\":2}", result.get("found"));
+      assertEquals("{\"page\":2,\"unfetched\":true}", result.get("found"));
       assertEquals(3, result.get("retries"));
     }
   }

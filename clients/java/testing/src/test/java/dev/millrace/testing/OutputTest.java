@@ -122,7 +122,7 @@ class OutputTest {
     assertEquals("write:all", tokens.get(0).step().orElseThrow());
     var rest = outputs(tokens.get(TOKENS - 1).cursor());
     assertEquals(List.of("end"), rest.stream().map(RunEvent::name).toList());
-    assertTrue(rest.get(0).execution().orElseThrow() > all.get(0).execution().orElseThrow());
+    assertTrue(rest.get(0).part().orElseThrow() > all.get(0).part().orElseThrow());
   }
 
   @Test
