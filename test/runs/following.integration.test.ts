@@ -314,6 +314,26 @@ describe('one broker', () => {
     await until(async () => (text += Buffer.from((await reader?.read())?.value ?? []).toString()).includes(`"key":"${delayed.key}"`));
   });
 
+  test('a watch removes the runs that leave its states, are deleted or are replaced by their retry, also behind a cursor', async () => {
+    const client = open();
+    const [deleted, retried, later] = [await held(client, 'viewed'), await held(client, 'viewed'), await held(client, 'viewed')];
+    const watch = (filter: object, after?: string) =>
+      collect((signal) => client.runs.watch({ job: 'viewed', ...filter }, { signal, after }));
+    const [running, failed, any] = [watch({ state: 'running' }), watch({ state: 'failed' }), watch({})];
+    const removed = (runs: typeof any) => runs.flatMap(({ key, state }) => (state === 'removed' ? key : [])).sort();
+    await until(() => running.length >= 3 && any.length >= 3);
+    for (const run of [deleted, retried, later]) await run.complete();
+    await until(() => any.filter(({ state }) => state === 'completed').length === 3);
+    await client.runs.delete(deleted.key);
+    await client.runs.retry(retried.key, { ifState: 'completed' });
+    await until(() => removed(any).length === 2 && removed(running).length === 3);
+    expect([removed(any), failed]).toEqual([[deleted.key, retried.key].sort(), []]);
+    const after = any.at(-1)?.cursor;
+    await client.runs.delete(later.key);
+    const resumed = watch({}, after);
+    await until(() => removed(resumed).includes(later.key));
+  });
+
   test('watches that share their questions each get the ends of their own filter, of single runs and of a burst', async () => {
     const client = open();
     const job = ['left', 'right'];

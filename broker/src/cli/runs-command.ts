@@ -37,7 +37,17 @@ function filterOf({ options }: CommandCall): RunFilter {
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 
-function rowOf({ key, job, id, state, hasIncident, attempt, times, error = '', progress }: RunSummary): string[] {
+function rowOf({
+  key,
+  job,
+  id,
+  state,
+  hasIncident,
+  attempt,
+  times,
+  error = '',
+  progress,
+}: Omit<RunSummary, 'state'> & { state: string }): string[] {
   const reported =
     progress && [[progress.done, progress.of].filter((part) => part !== undefined).join('/'), progress.message].join(' ').trim();
   const note = (state === 'running' && reported) || error;

@@ -78,8 +78,13 @@ class Runs:
         tags: Sequence[str] = (),
         after: str = "",
     ) -> AsyncIterator[api.RunChange]:
-        """Iterate over the open runs, and then over each one that changes. See `events`."""
-        return self._client._caller.api.watch_runs(filter=_filter_of(job, state, tags), after=after)
+        """Iterate over the open runs, and then over each one that changes. See `events`.
+
+        One that leaves `state`, is deleted, or gets a new key by a retry comes with `removed`.
+        """
+        return self._client._caller.api.watch_runs(
+            filter=_filter_of(job, state, tags), after=after, with_removals=True
+        )
 
     async def retry(self, run: _RunHandle | RunId, *, from_step: str = "") -> api.Run:
         """Start a failed or ended run again, or a delayed one now. See `Api.retry_run`.

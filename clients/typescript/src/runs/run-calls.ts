@@ -108,7 +108,8 @@ async function* watch(
   { after, ...options }: NonNullable<Parameters<Runs['watch']>[1]>,
 ): ReturnType<Runs['watch']> {
   const filter = filterOf(given, transport);
-  for await (const { run, cursor } of api.watchRuns({ filter, after }, options)) yield { ...summaryOf(run), cursor };
+  for await (const { run, cursor, removed } of api.watchRuns({ filter, after, withRemovals: true }, options))
+    yield removed ? { ...summaryOf(run), state: 'removed', cursor } : { ...summaryOf(run), cursor };
 }
 
 async function* list(

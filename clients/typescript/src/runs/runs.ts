@@ -215,11 +215,12 @@ export interface Runs {
   /**
    * Yields the runs that have not ended, and then each run whose state, attempt or progress changes, until the loop is left or `signal`
    * aborts. It can miss a state that lasts a fraction of a second. It reconnects, and `after` continues behind the run with that `cursor`.
+   * A run that leaves the states of the filter, is deleted, or goes on under a new key after a retry comes with the state 'removed'.
    */
   watch(
     filter?: RunFilter,
     options?: CallOptions & { readonly after?: string | undefined },
-  ): AsyncIterable<RunSummary & { readonly cursor?: string | undefined }>;
+  ): AsyncIterable<Omit<RunSummary, 'state'> & { readonly state: RunState | 'removed'; readonly cursor?: string | undefined }>;
   /**
    * Yields what a run emits, each once and in order, with its present state and progress. It reconnects, and ends with the run or when
    * `signal` aborts. Errors: NOT_FOUND; OUT_OF_RANGE when output that the reader lacks is not kept any more.

@@ -412,10 +412,20 @@ export interface Statistics {
       readonly lastCompletionTime: string | null;
     };
   };
-  /** For each partition: no run has changed after `timeMs`, and `position` rises with each change. */
+  /** For each partition: no run has changed after `timeMs`, and `position` rises with each change. `removedAt`: that of the last removal. */
   readonly lastRunChange: {
     readonly about: Readonly<Record<never, never>>;
-    readonly item: { readonly partition: number; readonly timeMs: number; readonly position: number };
+    readonly item: { readonly partition: number; readonly timeMs: number; readonly position: number; readonly removedAt?: number };
+  };
+  /** The next runs of one partition that were deleted or replaced by their retry, behind a position and a key, in that order. */
+  readonly removedRuns: {
+    readonly about: {
+      readonly definitions: Pick<Filter<'runs'>, 'tenantId' | 'processDefinitionId'>;
+      readonly sinceMs: number;
+      readonly position: number;
+      readonly counter: number;
+    };
+    readonly item: Readonly<Record<'counter' | 'position' | 'startMs', number> & Record<'processDefinitionId' | 'tenantId', string>>;
   };
   /** The instances that were items of some batch operations, or whose incidents were. */
   readonly batchInstances: {

@@ -18,6 +18,7 @@ import {
   HAS_JOURNALS,
   HAS_LONG_VALUES,
   HAS_REFERENCES,
+  HAS_REMOVED_RUNS,
   HAS_RUN_DOCUMENTS,
   HAS_RUN_STATES,
   HAS_RUNS,
@@ -313,6 +314,12 @@ CREATE INDEX instance_enqueued ON instance (enqueued, started) WHERE enqueued IS
 INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
 `;
 
+const REMOVED_RUNS_SCRIPT = `
+CREATE TABLE removed_run (key INTEGER PRIMARY KEY, definition INTEGER, started INTEGER, position INTEGER, at INTEGER);
+CREATE INDEX removed_run_position ON removed_run (position, key);
+INSERT INTO meta VALUES ('${HAS_REMOVED_RUNS}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -345,6 +352,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 4, script: FAILED_RUNS_SCRIPT },
   { level: 4, script: RUN_DOCUMENTS_SCRIPT },
   { level: 5, script: RUN_STATES_SCRIPT },
+  { level: 6, script: REMOVED_RUNS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

@@ -211,11 +211,15 @@ export const runOperations: readonly Operation[] = [
     path: '/runs/changes',
     summary: 'Streams the open runs of a filter, and then each change, as server-sent events. Last-Event-ID or after resumes it.',
     query: { filter: text.schema, after: text.schema },
-    answer: object({ cursor: text, run }).schema,
+    answer: object({ cursor: text, run, removed: optional(flag) }).schema,
     answerTypes: [EVENT_STREAM],
     run(request, _body, context) {
-      const asked = { filter: filterOf(filter.read(request.query.get('filter') ?? '{}', 'filter')), after: cursorOf(request) };
-      const itemsOf = ({ changes }: WatchRunsResponse) => changes.map(({ cursor, run: changed }) => ({ cursor, run: runToJson(changed) }));
+      const asked = {
+        filter: filterOf(filter.read(request.query.get('filter') ?? '{}', 'filter')),
+        after: cursorOf(request),
+        withRemovals: true,
+      };
+      const itemsOf = ({ changes }: WatchRunsResponse) => changes.map((change) => ({ ...change, run: runToJson(change.run) }));
       return eventStream({ run: watchRuns, asked, itemsOf }, request, context);
     },
   },

@@ -8,6 +8,7 @@ import { TABLES_OF_INSTANCE } from '../schema.ts';
 import { change, type Statement } from '../statements.ts';
 import { deletePacks, hasPacks } from '../variable-packs.ts';
 import type { Projection } from './projection.ts';
+import { noteRemoved } from './removed-runs.ts';
 
 /** A finished instance, and all that it called. */
 const FINISHED_TREE = `WITH RECURSIVE tree (key) AS (SELECT key FROM instance WHERE key = ?1 AND state != ${INSTANCE_STATES.indexOf('ACTIVE')}
@@ -19,7 +20,9 @@ const ERASED = '(erased)';
 const VARIABLES = '"variables":';
 
 export const historyDeletions: Projection<'HISTORY_DELETION'> = {
-  DELETED(tables, { value: { processInstanceKey } }) {
+  DELETED(tables, record) {
+    const { processInstanceKey } = record.value;
+    noteRemoved(tables, record, processInstanceKey, FINISHED_TREE);
     tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
     tables.addFor((dialect) =>
       hasPacks(dialect, tables.marks) ? deletePacks({ text: FINISHED_TREE, parameters: [processInstanceKey] }) : [],

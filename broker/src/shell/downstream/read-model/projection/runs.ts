@@ -17,6 +17,7 @@ import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import type { Projection } from './projection.ts';
+import { noteRemoved } from './removed-runs.ts';
 import type { Tables } from './tables.ts';
 
 type Job = RecordOf<'JOB'>;
@@ -69,8 +70,9 @@ export const runs: Projection<'RUN'> = {
   SUPERSEDED(tables, { key, value }) {
     tables.add(supersedeRun(key, isOutdatedBy(value.states)));
   },
-  LINKED(tables, { key, value }) {
-    tables.add(change(LINK, [String(value.otherKey), key]));
+  LINKED(tables, record) {
+    tables.add(change(LINK, [String(record.value.otherKey), record.key]));
+    noteRemoved(tables, record, record.key);
   },
 };
 

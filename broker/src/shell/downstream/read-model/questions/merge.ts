@@ -87,6 +87,7 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
     highest: ['lastFailureTime', 'lastCompletionTime'],
   },
   lastRunChange: { group: ['partition'] },
+  removedRuns: { group: ['position', 'counter'] },
   retries: { group: [] },
   batchInstances: { group: ['processInstanceKey'] },
   instancesByError: {

@@ -14,7 +14,7 @@ import { sources } from './columns.ts';
 import { commonMessages } from './error-groups.ts';
 import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions, runs } from './grouped-counts.ts';
 import { overTime } from './over-time.ts';
-import { lastRunChange } from './run-changes.ts';
+import { lastRunChange, removedRuns } from './run-changes.ts';
 import { runErrors, runTypes } from './run-statistics.ts';
 import { isTypeSuspended } from './suspension-sql.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
@@ -55,6 +55,7 @@ export const statistics: {
   runTypes,
   runErrors,
   lastRunChange,
+  removedRuns,
   callHierarchy,
   batchInstances,
   instancesByError,

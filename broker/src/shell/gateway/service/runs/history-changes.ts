@@ -160,8 +160,9 @@ function tell(probe: Probe, found: LastChanges, changes: readonly Change[]): boo
 async function changesBetween(probe: Probe, before: LastChanges, found: LastChanges): Promise<readonly Change[]> {
   const runsMax = Math.min(SHARED_RUNS.max, probe.listeners.all.size * SHARED_RUNS.perWatch);
   const changes: (readonly Change[])[] = [];
-  for (const { partition, position, timeMs } of found.values()) {
+  for (const { partition, position, timeMs, removedAt = 0 } of found.values()) {
     const known = before.get(partition);
+    if (removedAt > (known?.removedAt ?? 0)) changes.push([{ partition, atMs: timeMs }]);
     if (known === undefined) changes.push([{ partition, atMs: 0 }]);
     // The time goes back if the last run that has changed is deleted.
     else if (position > known.position) changes.push(await changesIn(probe, partition, Math.min(known.timeMs, timeMs), timeMs, runsMax));

@@ -96,6 +96,14 @@ export class RunHistory {
     return isProblem<Refusal>(found) ? found : new Map(found.items.map((item) => [item.partition, item]));
   }
 
+  async removedIn(
+    partition: number,
+    about: Statistics['removedRuns']['about'],
+  ): Promise<readonly Statistics['removedRuns']['item'][] | Refusal> {
+    const found = await this.#ask({ partitions: [partition] }, (model, options) => model.statistics('removedRuns', about, options));
+    return isProblem<Refusal>(found) ? found : found.items;
+  }
+
   /** At most `max` runs. It does not wait for the latest writes. */
   all(filter: Filter<'runs'>, max: number): Promise<readonly Item<'runs'>[] | Refusal> {
     return this.#ask({}, (model, options) => allItems(model, 'runs', { filter }, max, options));

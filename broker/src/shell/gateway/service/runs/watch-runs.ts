@@ -1,6 +1,7 @@
 /** Streams the runs of a filter as they change. A cursor has, for each partition, the time from which its changes are still to come. */
-import type { Run, RunChange, WatchRunsRequest, WatchRunsResponse } from '@millrace/proto/v1/runs';
-import { partitionOfKey } from '../../../../core/protocol/key.ts';
+import { Run, type RunChange, type RunState, type WatchRunsRequest, type WatchRunsResponse } from '@millrace/proto/v1/runs';
+import { jobTypeOfProcess } from '../../../../core/protocol/job-definition.ts';
+import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Filter, Page } from '../../../downstream/read-model/questions.ts';
@@ -17,6 +18,7 @@ import { filterOf, listedItem } from './many-runs.ts';
 import { readEachOnce } from './moving-runs.ts';
 import { RunHistory } from './run-history.ts';
 import { cursorBehind } from './run-pages.ts';
+import { ShownRuns } from './shown-runs.ts';
 
 /** Runs of one response. */
 const PAGE_SIZE = 250;
@@ -36,7 +38,7 @@ const AHEAD = refuse(status.OUT_OF_RANGE, "Expected a cursor of this history, bu
 const questions = new SharedWaits<Page<'runs'> | Refusal>();
 
 export async function watchRuns(
-  { filter: given, after }: WatchRunsRequest,
+  { filter: given, after, withRemovals }: WatchRunsRequest,
   reader: Reader<WatchRunsResponse>,
   context: ServiceContext,
   requester: Requester,
@@ -45,18 +47,31 @@ export async function watchRuns(
   if (isProblem<Refusal>(filter)) return filter;
   if (after !== '' && !CURSOR.test(after))
     return refuse(status.INVALID_ARGUMENT, "Expected the cursor of a change in 'after', but got another text");
-  const watch = new Watch(filter, reader, context, requester);
+  const view = withRemovals ? { states: given?.states ?? [], shown: new ShownRuns(after === '' ? -1 : beganMs) } : undefined;
+  const watch = new Watch({ filter, view }, reader, context, requester);
   const first = await watch.begin(after, beganMs);
   if (isProblem<Refusal>(first)) return first;
-  for await (const news of historyChanges({ first, filter }, context, requester, reader.signal)) {
+  for await (const news of historyChanges({ first, filter: watch.changing }, context, requester, reader.signal)) {
     const refusal = isProblem<Refusal>(news) ? news : await watch.catchUp(news);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
 }
 
+/** Of a reader that wants removals. */
+interface View {
+  /** Empty: all. */
+  readonly states: readonly RunState[];
+  readonly shown: ShownRuns;
+}
+
 class Watch {
+  /** The runs whose changes it reads. Those that leave its states are among them. */
+  readonly changing: Filter<'runs'>;
   readonly #filter: Filter<'runs'>;
+  readonly #view: View | undefined;
+  /** By partition: the position up to which removals have been sent. */
+  readonly #removedAt = new Map<number, number>();
   readonly #reader: Reader<WatchRunsResponse>;
   readonly #context: ServiceContext;
   readonly #requester: Requester;
@@ -72,8 +87,16 @@ class Watch {
   #listsOpen = false;
   #lookMs = 0;
 
-  constructor(filter: Filter<'runs'>, reader: Reader<WatchRunsResponse>, context: ServiceContext, requester: Requester) {
+  constructor(
+    { filter, view }: { readonly filter: Filter<'runs'>; readonly view: View | undefined },
+    reader: Reader<WatchRunsResponse>,
+    context: ServiceContext,
+    requester: Requester,
+  ) {
+    const { state: _state, isOpen: _isOpen, ...inAnyState } = filter;
+    this.changing = view === undefined ? filter : inAnyState;
     this.#filter = filter;
+    this.#view = view;
     this.#reader = reader;
     this.#context = context;
     this.#requester = requester;
@@ -91,7 +114,8 @@ class Watch {
     if (isProblem<Refusal>(last)) return last;
     const [phase, ...places] = after.split('_');
     const given = new Map(places.map((place) => place.split('.').map(Number) as [number, number]));
-    for (const { partition, timeMs } of last.values()) {
+    for (const { partition, timeMs, removedAt = 0 } of last.values()) {
+      if (after === '') this.#removedAt.set(partition, removedAt);
       const fromMs = after === '' ? Math.min(beganMs, timeMs) : (given.get(partition) ?? 0);
       if (fromMs > Math.max(beganMs, timeMs)) return AHEAD;
       this.#fromMs.set(partition, fromMs);
@@ -105,7 +129,9 @@ class Watch {
 
   async catchUp({ last, sinceMs }: News): Promise<Refusal | undefined> {
     this.#last = last;
-    for (const { partition, timeMs } of last.values()) {
+    for (const { partition, timeMs, removedAt = 0 } of last.values()) {
+      const unsent = await this.#sendRemovals(partition, removedAt);
+      if (unsent !== undefined) return unsent;
       this.#fromMs.set(partition, Math.max(sinceMs.get(partition) ?? timeMs, this.#fromMs.get(partition) ?? 0));
       const refusal = sinceMs.has(partition) ? await this.#sendChanges(partition, timeMs) : undefined;
       if (refusal !== undefined) return refusal;
@@ -137,6 +163,7 @@ class Watch {
       const [runs, cursor] = [page.items.map(listedItem), this.#cursor];
       for (const run of runs)
         if (Number(run.changedAtMs) >= (this.#fromMs.get(partitionOfKey(run.key)) ?? 0) - REMEMBERED.ms) this.#isNews(run);
+      for (const run of runs) this.#view?.shown.add(run.key, Number(run.enqueuedAtMs));
       if (runs.length > 0) await this.#reader.send({ changes: runs.map((run) => ({ cursor, run })), cursor });
       after = cursorBehind(page, PAGE_SIZE);
     }
@@ -148,7 +175,7 @@ class Watch {
       const changes: RunChange[] = [];
       for (const run of runs) {
         this.#fromMs.set(partition, Number(run.changedAtMs));
-        if (this.#isNews(run)) changes.push({ cursor: this.#cursor, run });
+        if (this.#isNews(run)) changes.push(...this.#changeOf(run));
       }
       if (changes.length > 0) await this.#reader.send({ changes, cursor: this.#cursor });
     };
@@ -165,6 +192,42 @@ class Watch {
     return undefined;
   }
 
+  /** None for a run outside the states of the filter, unless the reader may have it. */
+  #changeOf(run: Run): readonly RunChange[] {
+    const [view, cursor, enqueuedAtMs] = [this.#view, this.#cursor, Number(run.enqueuedAtMs)];
+    if (view?.states.length && !view.states.includes(run.state))
+      return view.shown.remove(run.key, enqueuedAtMs) ? [{ cursor, run, removed: true }] : [];
+    view?.shown.add(run.key, enqueuedAtMs);
+    return [{ cursor, run }];
+  }
+
+  /** Sends the runs that were deleted or replaced by their retry. Must precede the move of the cursor, so that none is left behind it. */
+  async #sendRemovals(partition: number, lastPosition: number): Promise<Refusal | undefined> {
+    const [shown, sentPosition = 0] = [this.#view?.shown, this.#removedAt.get(partition)];
+    if (shown === undefined || lastPosition <= sentPosition) return undefined;
+    const { tenantId, processDefinitionId } = this.#filter;
+    // Without a position, the cursor of a reader that has reconnected says how far back they go.
+    const about = { definitions: { tenantId, processDefinitionId }, sinceMs: sentPosition > 0 ? 0 : (this.#fromMs.get(partition) ?? 0) };
+    for (let after = { position: sentPosition + 1, counter: 0 }; !this.#reader.signal.aborted;) {
+      const items = await this.#history.removedIn(partition, { ...about, ...after });
+      if (isProblem<Refusal>(items)) return items;
+      const [last, cursor] = [items.at(-1), this.#cursor];
+      if (last === undefined) break;
+      const changes = items.flatMap((item) => {
+        const run = Run.create({
+          key: wireKey(partition, item.counter),
+          type: jobTypeOfProcess(item.processDefinitionId),
+          tenantId: item.tenantId,
+        });
+        return shown.remove(run.key, item.startMs) ? { cursor, run, removed: true } : [];
+      });
+      if (changes.length > 0) await this.#reader.send({ changes, cursor });
+      after = { position: last.position, counter: last.counter };
+    }
+    this.#removedAt.set(partition, lastPosition);
+    return undefined;
+  }
+
   /** Resolves with the number of pages. */
   async #eachPage(
     partition: number,
@@ -173,7 +236,7 @@ class Watch {
     take: (runs: readonly Run[]) => Promise<void>,
   ): Promise<number | Refusal> {
     const { clock } = this.#context;
-    const filter = { ...this.#filter, changeDate: { $gte: new Date(fromMs).toISOString(), $lte: new Date(untilMs).toISOString() } };
+    const filter = { ...this.changing, changeDate: { $gte: new Date(fromMs).toISOString(), $lte: new Date(untilMs).toISOString() } };
     let pages = 0;
     for (let after: string | undefined; after !== '' && !this.#reader.signal.aborted; pages++) {
       const askedMs = clock.monotonicMs();
