@@ -32,7 +32,7 @@ export interface Counted {
 
 /** Counts the instances that match, or their incidents. */
 export async function counted({ instances, ...action }: Wanted): Promise<Counted> {
-  const { total, itemKeys } = await ownCommand('/batch-operations', { ...action, instances, isPreview: true });
+  const { total, itemKeys } = await ownCommand('/batch-operations', { ...action, instances, isPreview: true, withKeys: true });
   const [n, keys] = [Number(total), itemKeys as readonly string[] | undefined];
   if (keys === undefined) {
     // The broker lists no keys for so many.

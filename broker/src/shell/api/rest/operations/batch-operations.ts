@@ -292,6 +292,8 @@ const ownBody = object({
     }),
   ),
   isPreview: optional(flag),
+  /** A preview also lists the keys of its items, unless they are too many. */
+  withKeys: optional(flag),
 });
 
 /** Ours: chooses incidents, too, sets variables, and says beforehand how many items there are. */
@@ -300,7 +302,7 @@ export const ownBatchOperations: readonly Operation[] = [
     id: 'createBatchOperation',
     method: 'POST',
     path: '/batch-operations',
-    summary: 'Acts on all instances or incidents that match a filter. With isPreview, only counts them, and lists the keys of up to 5,000.',
+    summary: 'Acts on all instances or incidents that match a filter. With isPreview, only counts them.',
     body: ownBody.schema,
     answer: { type: 'object' },
     run: async (request, bytes, context) => {
@@ -319,7 +321,7 @@ export async function createBatch(
   request: RestRequest,
   context: HistoryContext,
 ): Promise<{ readonly total: number; readonly record?: WrittenBatch; readonly itemKeys?: readonly string[] }> {
-  const { type, instances, incidents, incidentKeys, limit, plan = {}, isPreview = false } = readBody(withUniqueMembers(ownBody), bytes);
+  const { type, instances, incidents, incidentKeys, limit, plan = {}, isPreview, withKeys } = readBody(withUniqueMembers(ownBody), bytes);
   if ([instances, incidents, incidentKeys].filter((chosen) => chosen !== undefined).length !== 1)
     throw invalidRequest("use one of 'instances', 'incidents' and 'incidentKeys'");
   if (instances === undefined && type !== 'RESOLVE_INCIDENT')
@@ -338,7 +340,7 @@ export async function createBatch(
   };
   const wanted = { type, choice, plan: JSON.parse(writeJson(plan)) as BatchPlan };
   const items = await itemsOf(wanted, 'createBatchOperation', request, context);
-  if (isPreview)
-    return { total: items.length, ...(items.length <= PREVIEW_KEYS_MAX && { itemKeys: Array.from(items, ({ itemKey }) => itemKey) }) };
+  const listsKeys = withKeys === true && items.length <= PREVIEW_KEYS_MAX;
+  if (isPreview) return { total: items.length, ...(listsKeys && { itemKeys: Array.from(items, ({ itemKey }) => itemKey) }) };
   return { total: items.length, record: accepted(await startBatch(wanted, items, context.gateway, requesterOf(request))) };
 }
