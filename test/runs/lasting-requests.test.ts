@@ -62,6 +62,24 @@ describe('a client', () => {
     expect(inputs.toSorted()).toEqual(expected);
   });
 
+  test('is refused with another input, unless only its spelling or the values of a codec differ', async () => {
+    const { client } = await start();
+    const sealed = (data: string) => ({ 'millrace:codec': { v: 1, type: 'json', data } });
+    const call = (variables: object) => client.enqueue('mail', variables, { requestId: 'click' });
+    const first = { total: 10, id: 2n ** 60n, iban: sealed('AAAA') };
+    const { key } = await call(first);
+    for (const same of [
+      { iban: sealed('BBBB'), id: first.id, total: 10 },
+      { ...first, iban: 'DE89' },
+    ])
+      expect(await call(same)).toMatchObject({ key });
+    for (const other of [{ total: 99 }, { id: first.id + 1n }, { more: null }])
+      await expect(call({ ...first, ...other })).rejects.toMatchObject({
+        code: 'INVALID_ARGUMENT',
+        message: expect.stringContaining('use a new request id'),
+      });
+  });
+
   test('is not refused for its own run, and tries anew after a refusal', async () => {
     const { client } = await start();
     const call = (requestId: string) => client.enqueue('mail', {}, { id: 'a', ifExists: 'fail', requestId });

@@ -3,7 +3,7 @@
 import type { Schema, VariableCodec } from '@millrace/client';
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { checkCount, checkNumber } from './check-number.ts';
-import type { DefinitionCheck } from './execution/definition-check.ts';
+import type { DefinedOptions, DefinitionCheck } from './execution/definition-check.ts';
 import type { FailurePolicy } from './execution/report.ts';
 import { withAttempts } from './execution/task-attempts.ts';
 import type { DemandLimit } from './flow-control/demand-limit.ts';
@@ -157,6 +157,7 @@ export interface Task {
   readonly work: Work;
   /** Of a task that was declared with a job definition. */
   readonly checkDefinition?: DefinitionCheck | undefined;
+  readonly definition?: DefinedOptions | undefined;
   /** Jobs that have come and wait to begin. */
   readonly waiting: Waiting;
 }

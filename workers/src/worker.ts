@@ -4,7 +4,7 @@ import { checkEdition, checkNames } from '@millrace/client/internal';
 import { checkCount, checkNumber } from './check-number.ts';
 import { CHAIN_CURE, Declaration, expectRun, noteRun } from './declaration.ts';
 import { type AcceptedBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
-import { definitionCheck } from './execution/definition-check.ts';
+import { definedOptions, definitionCheck } from './execution/definition-check.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
 import type { JobContext } from './job/context.ts';
 import type { AcceptedHandler, Handler } from './job/handler.ts';
@@ -131,6 +131,7 @@ function builder<C extends object>(
       return add(type, () => ({
         ...createTask(type, taskOptions, handler as Handler<never, object, never>, defaults),
         checkDefinition: typeof job === 'string' ? undefined : definitionCheck(job.defaults, own.attempts),
+        definition: typeof job === 'string' ? undefined : definedOptions(job.defaults),
       }));
     },
     batch<I, O extends object>(type: string, first: BatchOptions<I, O> | AcceptedBatchHandler<I, O>, second?: AcceptedBatchHandler<I, O>) {

@@ -6,12 +6,53 @@ import (
 
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
+)
+
+// The bits of RunUnsetOptions.
+const (
+	unsetAttempts = 1
+	unsetEnd      = 4
 )
 
 // A definitionCheck warns once of each option in which a run differs from the job definition of its task.
 type definitionCheck struct {
 	options  millrace.JobOptions
 	reported sync.Map
+}
+
+// supply gives a new delivery the options that its caller has left unset. The broker takes them over only with the first failure.
+func (c *definitionCheck) supply(job *gatewaypb.ActivatedJob) {
+	if c == nil {
+		return
+	}
+	if attempts := c.options.Attempts; attempts > 0 && job.GetRunUnsetOptions()&unsetAttempts != 0 {
+		job.Retries, job.RunAttempts = min(job.Retries, attempts), &attempts
+	}
+	if end := c.options.OnExhausted; end != 0 && job.GetRunUnsetOptions()&unsetEnd != 0 {
+		job.RunFailsWhenExhausted = new(end == millrace.ExhaustedFail)
+	}
+}
+
+// attach adds the options that the definition sets to the failure of a run that lacks some.
+func (c *definitionCheck) attach(job *gatewaypb.ActivatedJob, fail *millracepb.FailOutcome) {
+	if c == nil || fail == nil || job.GetRunUnsetOptions() == 0 {
+		return
+	}
+	defined := &millracepb.DefinedOptions{}
+	if c.options.Attempts > 0 {
+		defined.Attempts = new(c.options.Attempts)
+	}
+	if from := c.options.Backoff.From; from != 0 {
+		defined.BackoffFromMs = new(from.Milliseconds())
+	}
+	if to := c.options.Backoff.To; to != 0 {
+		defined.BackoffToMs = new(to.Milliseconds())
+	}
+	if c.options.OnExhausted != 0 {
+		defined.FailWhenExhausted = new(c.options.OnExhausted == millrace.ExhaustedFail)
+	}
+	fail.Definition = defined
 }
 
 func (c *definitionCheck) compare(job *gatewaypb.ActivatedJob, log *slog.Logger) {

@@ -10,6 +10,7 @@ import (
 
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
 )
 
 func TestEachOptionThatDiffersFromTheDefinitionIsReportedOnce(t *testing.T) {
@@ -24,6 +25,18 @@ func TestEachOptionThatDiffersFromTheDefinitionIsReportedOnce(t *testing.T) {
 		w.tasks[0].definition.compare(job, slog.New(slog.NewTextHandler(&lines, nil)))
 		if strings.Count(lines.String(), "worker-definition-differs") != expected[index] {
 			t.Fatalf("expected %d warnings after job %d, but got %q", expected[index], index, lines.String())
+		}
+	}
+}
+
+func TestADefinitionSuppliesOnlyWhatTheCallerLeftUnset(t *testing.T) {
+	check := &definitionCheck{options: millrace.JobOptions{Attempts: 2}}
+	for unset, expected := range map[int32]int32{0: 20, unsetEnd: 20, unsetAttempts: 2} {
+		job, fail := &gatewaypb.ActivatedJob{Retries: 20, RunAttempts: proto.Int32(20), RunUnsetOptions: &unset}, &millracepb.FailOutcome{}
+		check.supply(job)
+		check.attach(job, fail)
+		if job.Retries != expected || job.GetRunAttempts() != expected || (fail.GetDefinition().GetAttempts() == 2) != (unset != 0) {
+			t.Errorf("the unset options %d give %v and %v", unset, job, fail)
 		}
 	}
 }

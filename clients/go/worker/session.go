@@ -136,6 +136,7 @@ func (s *session) beginLocked(wire *gatewaypb.ActivatedJob, t *task, arrivedAt t
 		earlier.redelivery, earlier.redeliveredAt = wire, arrivedAt
 		return
 	}
+	t.definition.supply(wire)
 	held := &heldJob{session: s, wire: wire, task: t, arrivedAt: arrivedAt, renews: t.renew}
 	held.beginLease(arrivedAt, t.lease)
 	s.held[wire.Key] = held
@@ -283,6 +284,7 @@ func (s *session) report(held *heldJob, end *outcome, cause error) {
 		return
 	}
 	end = withToken(end, held.lastDelivery(held.delivery()))
+	held.task.definition.attach(held.delivery(), end.GetFail())
 	if fail := end.GetFail(); fail != nil && !held.isPostponed.Load() {
 		held.noteFailure(fail, cause)
 	}

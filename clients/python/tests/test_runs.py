@@ -8,7 +8,7 @@ from runner_setup import until
 from test_codec import IBAN, files_of
 from test_steps import DAY
 
-from millrace import Client, Job, MillraceError, RunId, StepFailedError, Worker
+from millrace import Client, Job, JobDefinition, MillraceError, RunId, StepFailedError, Worker
 from millrace._steps import journal
 from millrace.codec import Codec, CodecError, Encrypt, FolderKeys
 from millrace.testing import check_replay
@@ -112,3 +112,19 @@ async def test_errors_can_be_pickled(broker: TestBroker) -> None:
     for error in (refused.value, CodecError("unavailable", "no store"), failed):
         copy = pickle.loads(pickle.dumps(error))
         assert (type(copy), str(copy), vars(copy)) == (type(error), str(error), vars(error))
+
+
+async def test_a_definition_supplies_the_attempts_of_a_job_by_name(broker: TestBroker) -> None:
+    client, worker = broker.client, Worker(broker.client)
+
+    @worker.task(JobDefinition[Any, Any]("by-name", attempts=2, backoff=(0.01, 0.01)))
+    def pay(job: Job[Any]) -> None:
+        raise ValueError("no answer")
+
+    run = await client.enqueue("by-name")
+    async with worker:
+        with pytest.raises(MillraceError, match="no answer"):
+            await client.result(run)
+    found = await client.runs.get(run)
+    assert found is not None
+    assert (found.state, found.attempt) == ("failed", 2)

@@ -64,6 +64,7 @@ interface Answer {
 interface Remembered {
   readonly call: FirstCall;
   readonly requestId: string;
+  readonly label: number;
   readonly answer: Answer;
 }
 
@@ -113,13 +114,13 @@ export class WalkCaller {
     return cell;
   }
 
-  /** The input and the options of a repeat do not count. Its id and its sequence do. */
+  /** The options of a repeat do not count. Its input, its id and its sequence do. */
   async #repeat(draft: Draft): Promise<Cell> {
     const walk = this.#walk;
     const { world } = walk.client;
     const first = world.anyOf(this.#remembered) as Remembered;
     const call = this.#model.isSequence ? first.call : (world.anyOf([first.call, 'replace', 'fail'] as const) as FirstCall);
-    const answer = await this.#enqueue(call, draft, { requestId: first.requestId, ...LASTING });
+    const answer = await this.#enqueue(call, { ...draft, label: first.label }, { requestId: first.requestId, ...LASTING });
     const { cell } = this.#model.call('requestId', draft);
     const [seen, expected] = [answer, first.answer].map((one) =>
       isProblem<CallFailure>(one) ? one.problem : `${one.key} ${one.hasActed}`,
@@ -135,7 +136,7 @@ export class WalkCaller {
     if (isOption(call)) {
       const isLasting = this.#remembered.length === 0 || walk.client.world.random.integer(2) === 0;
       const answer = await this.#enqueue(call, draft, { requestId, ...(isLasting && LASTING) });
-      if (isLasting && !isProblem<CallFailure>(answer)) this.#remembered.push({ call, requestId, answer });
+      if (isLasting && !isProblem<CallFailure>(answer)) this.#remembered.push({ call, requestId, label: draft.label, answer });
       return answer;
     }
     if (isSend(call)) {

@@ -2,6 +2,7 @@
 import type {
   Api,
   Job as ClientJob,
+  JobDefaults,
   JobResult,
   PoolMembership,
   ReportProgressRequest,
@@ -125,6 +126,8 @@ export type JobCommand =
       readonly message: string;
       /** Only a job stream carries it. */
       readonly stackTrace?: string | undefined;
+      /** The options of the task's job definition. Only a job stream carries them. */
+      readonly definition?: Pick<JobDefaults, 'attempts' | 'backoff' | 'onExhausted'> | undefined;
       readonly backoffMs: number;
       readonly variables: object | undefined;
       readonly leaseToken?: string;

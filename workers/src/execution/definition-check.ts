@@ -1,4 +1,4 @@
-/** Warns when a run has other options than the job definition of its task. Only the caller of `enqueue` chooses them. */
+/** Compares a run with the job definition of its task. That supplies what the caller has left unset, and any other difference is a warning. */
 import { type JobDefaults, parseDuration } from '@millrace/client';
 import type { RawJob } from '../connection/gateway.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -8,10 +8,16 @@ export type DefinitionCheck = (job: RawJob, log: Logger) => void;
 /** The name of an option, its value in the definition, and that of a run. The last is undefined if the broker does not tell. */
 type Comparison = readonly [option: string, defined: unknown, actualOf: (job: RawJob) => unknown];
 
+/** The options that a run can take over from a failure. */
+export type DefinedOptions = Pick<JobDefaults, 'attempts' | 'backoff' | 'onExhausted'>;
+
+/** The bits of `runUnsetOptions`. */
+const UNSET = { attempts: 1, backoff: 2, end: 4 };
+
 const STORED_BACKOFF = /"millrace:backoff":"(\d+)-(\d+)"/;
 
-function backoffMsOf({ headersJson }: RawJob, group: 1 | 2): number | undefined {
-  const match = STORED_BACKOFF.exec(headersJson);
+function backoffMsOf({ headersJson, runUnsetOptions = 0 }: RawJob, group: 1 | 2): number | undefined {
+  const match = runUnsetOptions & UNSET.backoff ? null : STORED_BACKOFF.exec(headersJson);
   return match === null ? undefined : Number(match[group]);
 }
 
@@ -27,6 +33,20 @@ function msOf(duration: JobDefaults['delay']): number | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Undefined if the definition sets none of them. A value that `enqueue` would refuse is left out, so that failures can be reported. */
+export function definedOptions({ attempts: given = 0, backoff, onExhausted }: JobDefaults): DefinedOptions | undefined {
+  const [attempts, from, to] = [given >= 1 && (given | 0) === given ? given : undefined, msOf(backoff?.from), msOf(backoff?.to)];
+  return (attempts ?? from ?? to ?? onExhausted) === undefined ? undefined : { attempts, backoff: { from, to }, onExhausted };
+}
+
+/** The broker takes the options over only with the first failure. Steps and the failure itself must count with them before that. */
+export function supplyOptions(job: RawJob, { attempts, onExhausted }: DefinedOptions): void {
+  const { run, retries, runUnsetOptions = 0 } = job;
+  if (attempts !== undefined && runUnsetOptions & UNSET.attempts)
+    Object.assign(job, { retries: Math.min(retries, attempts), run: { ...run, attempts } });
+  if (onExhausted !== undefined && runUnsetOptions & UNSET.end) Object.assign(job, { runFailsWhenExhausted: onExhausted === 'fail' });
 }
 
 /** Each option that the definition sets is reported once. `taskAttempts` lowers the attempts of every run. */

@@ -35,8 +35,11 @@ class JobSummary {
   readonly retries: number;
   readonly hasStoredBackoff: boolean;
   readonly runEdition: RawJob['runEdition'];
+  /** Sent with a failure, if the run lacks options. */
+  readonly definition: Task['definition'];
 
-  constructor(raw: RawJob) {
+  constructor(raw: RawJob, task: Task) {
+    this.definition = raw.runUnsetOptions ? task.definition : undefined;
     this.runEdition = raw.runEdition;
     this.key = raw.key;
     this.type = raw.type;
@@ -85,7 +88,7 @@ export class HeldJob {
 
   constructor(id: string, { raw, credits, task, cluster, sinceMs }: Delivery, attempt: number, lease: Lease) {
     this.id = id;
-    this.raw = new JobSummary(raw);
+    this.raw = new JobSummary(raw, task);
     this.headersJson = raw.headersJson;
     this.credits = credits;
     this.slot = new Slot(credits);

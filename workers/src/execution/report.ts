@@ -75,6 +75,7 @@ const settledKinds: Readonly<Record<JobCommand['kind'], SettledKind>> = {
 
 interface ReportedJob extends Pick<Job, 'key' | 'retries'> {
   readonly hasStoredBackoff?: boolean;
+  readonly definition?: FailCommand['definition'];
 }
 
 type OnSettled = (settled: Settled) => void;
@@ -90,7 +91,7 @@ export function report(job: ReportedJob, outcome: Outcome, context: ReportContex
     return void Promise.resolve<Settled>({ kind: 'later', attempts: 0, ambiguous: false, problem: undefined }).then(onSettled);
   if (outcome.kind === 'giveBack' && outcome.backoff !== undefined) {
     // Only a failure can name a wait. With the same retries it costs the job nothing.
-    const failure = { retries: job.retries, message: 'given back by the worker', variables: undefined };
+    const failure = { retries: job.retries, message: 'given back by the worker', variables: undefined, ...definitionOf(job) };
     const onEnd: OnSettled = (settled) => onSettled(settled.kind === 'failed' ? { ...settled, kind: 'given-back' } : settled);
     return new Attempts(job.key, { kind: 'fail', ...failure, backoffMs: durationMs(outcome.backoff) }, context, onEnd).send();
   }
@@ -217,9 +218,14 @@ function commandOf(job: ReportedJob, outcome: Exclude<Outcome, { kind: 'later' }
         stackTrace: stackTraceOf(outcome.cause),
         backoffMs: failBackoffMs(job, outcome.backoff, retries, failure),
         variables: outcome.variables,
+        ...definitionOf(job),
       };
     }
   }
+}
+
+function definitionOf({ definition }: ReportedJob): Pick<FailCommand, 'definition'> | undefined {
+  return definition && { definition };
 }
 
 /** The wire takes a whole number of 32 bits. */

@@ -20,6 +20,7 @@ import type { Logger } from '../telemetry/log.ts';
 import type { TypeMetrics } from '../telemetry/metrics.ts';
 import { pause, type Timing } from '../time/timing.ts';
 import { isFinished, logAbandoned, STOP_MS_MAX } from './attempt.ts';
+import { supplyOptions } from './definition-check.ts';
 import { FailureHook, type OnFailure } from './failure-hook.ts';
 import { contextOf } from './handler-context.ts';
 import { type Delivery, HeldJob } from './held-job.ts';
@@ -173,6 +174,7 @@ export class Runner {
   #begin(id: string, delivery: Delivery): void {
     const { timing, slots, metricsOf } = this.#context;
     const { raw, task, cluster, sinceMs } = delivery;
+    if (task.definition !== undefined) supplyOptions(raw, task.definition);
     const context = { timing, cluster, metrics: metricsOf(task.type), id, onLost: this.#onLost, onLong: this.#onLong };
     const lease = new Lease(raw.key, task, context, sinceMs);
     lease.token = raw.leaseToken;

@@ -21,6 +21,8 @@ export interface Field<T> {
   readonly initial: T;
   /** See {@link since}. Default 0. */
   readonly level?: number;
+  /** See {@link hintSince}. */
+  readonly isHint?: boolean;
   /** Of a shape: its fields. */
   readonly fields?: Readonly<Record<string, Field<unknown>>>;
   /** Of a list or a map: the kind of its entries. */
@@ -42,6 +44,11 @@ export type FieldValue<F> = F extends Field<infer T> ? T : never;
 /** Marks a field as new in a feature level. Below that level, records must leave it at its initial value. */
 export function since<F extends Field<unknown>>(level: number, field: F): F {
   return { ...field, level };
+}
+
+/** Like {@link since}, but a command works without the field. Below the level it is cleared, and the command is not rejected. */
+export function hintSince<F extends Field<unknown>>(level: number, field: F): F {
+  return { ...field, level, isHint: true };
 }
 
 /** Whether a value says the same as the initial value of its field. */

@@ -145,6 +145,13 @@ impl<In, Out> JobDefinition<In, Out> {
         self.without_input().variables(input)
     }
 
+    /// What a worker offers with a failure to a run that lacks options.
+    pub(crate) fn defined_options(&self) -> wire::DefinedOptions {
+        let wire::JobOptions { attempts, backoff_from_ms, backoff_to_ms, .. } = self.options.wire();
+        let fail_when_exhausted = self.options.on_exhausted.map(|end| end == OnExhausted::Fail);
+        wire::DefinedOptions { attempts, backoff_from_ms, backoff_to_ms, fail_when_exhausted }
+    }
+
     /// The attempts, the end and the queue, which a worker compares with those of its runs.
     pub(crate) fn run_options(&self) -> (Option<u32>, Option<OnExhausted>, Option<&'static str>) {
         (self.options.attempts, self.options.on_exhausted, self.queue)

@@ -1,4 +1,4 @@
-//! Warns once of each option in which a run differs from the job definition of its task.
+//! Gives a run the options of its task's job definition that its caller has left unset, and warns once of each other difference.
 
 use std::fmt::Debug;
 use std::sync::Once;
@@ -6,18 +6,37 @@ use std::sync::Once;
 use tracing::warn;
 
 use crate::contract::gateway_protocol::ActivatedJob;
+use crate::contract::millrace::v1::DefinedOptions;
 use crate::{JobDefinition, OnExhausted};
+
+/// The bits of `run_unset_options`.
+const UNSET_ATTEMPTS: i32 = 1;
+const UNSET_END: i32 = 4;
 
 pub(super) struct DefinitionCheck {
     attempts: (Option<u32>, Once),
     on_exhausted: (Option<OnExhausted>, Once),
     queue: (Option<&'static str>, Once),
+    /// Sent with each failure.
+    pub(super) defined: DefinedOptions,
 }
 
 impl DefinitionCheck {
     pub(super) fn of<In, Out>(definition: JobDefinition<In, Out>) -> Self {
         let (attempts, on_exhausted, queue) = definition.run_options();
-        Self { attempts: (attempts, Once::new()), on_exhausted: (on_exhausted, Once::new()), queue: (queue, Once::new()) }
+        let defined = definition.defined_options();
+        Self { attempts: (attempts, Once::new()), on_exhausted: (on_exhausted, Once::new()), queue: (queue, Once::new()), defined }
+    }
+
+    /// The broker takes the options over only with the first failure. Steps and that failure must count with them before.
+    pub(super) fn supply(&self, job: &mut ActivatedJob) {
+        let unset = job.run_unset_options();
+        if let Some(attempts) = self.defined.attempts.filter(|attempts| *attempts > 0 && unset & UNSET_ATTEMPTS != 0) {
+            (job.retries, job.run_attempts) = (job.retries.min(attempts), Some(attempts));
+        }
+        if unset & UNSET_END != 0 {
+            job.run_fails_when_exhausted = self.defined.fail_when_exhausted.or(job.run_fails_when_exhausted);
+        }
     }
 
     pub(super) fn compare(&self, job: &ActivatedJob) {
@@ -47,6 +66,16 @@ fn compare<T: Copy + Debug + PartialEq>(job: &ActivatedJob, option: &str, (defin
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_definition_supplies_only_what_the_caller_left_unset() {
+        let check = DefinitionCheck::of(JobDefinition::<(), ()>::new("pay-out").attempts(2));
+        for (unset, expected) in [(0, 20), (UNSET_END, 20), (UNSET_ATTEMPTS, 2)] {
+            let mut job = ActivatedJob { retries: 20, run_attempts: Some(20), run_unset_options: Some(unset), ..Default::default() };
+            check.supply(&mut job);
+            assert_eq!((job.retries, job.run_attempts()), (expected, expected));
+        }
+    }
 
     #[test]
     fn only_defined_options_that_differ_are_reported() {

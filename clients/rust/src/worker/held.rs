@@ -129,6 +129,9 @@ impl State {
 impl Held {
     /// Returns what the worker keeps of a job, and what the task of its handler gets.
     pub(super) fn begin(session: &Arc<Session>, task: usize, mut job: ActivatedJob, arrived_at: Instant) -> (Self, Begun) {
+        if let Some(definition) = &session.tasks[task].definition {
+            definition.supply(&mut job);
+        }
         let ((wake, woken), signal) = (oneshot::channel(), Signal::default());
         let claim = Arc::new(Claim {
             session: Arc::downgrade(session),

@@ -82,6 +82,9 @@ impl Session {
         let outcome = match outcome {
             // Without a token it would hit the attempt of another worker.
             Ok(Kind::Fail(_) | Kind::GiveBack(_)) if now >= held.ends_at => Err(StopReason::LeaseEnded),
+            Ok(Kind::Fail(fail)) => {
+                Ok(Kind::Fail(FailOutcome { definition: self.tasks[task].definition.as_ref().map(|check| check.defined), ..fail }))
+            }
             other => other,
         };
         if let Ok(Kind::Fail(fail)) = &outcome

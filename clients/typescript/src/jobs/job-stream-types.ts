@@ -1,6 +1,7 @@
 /** The job stream as programs see it. Types only. */
 
 import type { MillraceError } from '../errors/errors.ts';
+import type { JobDefaults } from '../runs/job-definition.ts';
 import type { Duration } from '../values/duration.ts';
 import type { JobKey, KeyInput } from '../values/keys.ts';
 import type { PositionToken } from '../values/position-token.ts';
@@ -34,6 +35,8 @@ export type JobOutcome =
       readonly message?: string | undefined;
       /** Where the handler failed, for the web page. The broker keeps 10,000 characters. */
       readonly stackTrace?: string | undefined;
+      /** What the worker's definition of the job sets. The run takes over those that its caller has left unset. */
+      readonly definition?: Pick<JobDefaults, 'attempts' | 'backoff' | 'onExhausted'> | undefined;
       readonly backoff?: Duration | undefined;
       readonly variables?: object | undefined;
     }

@@ -110,6 +110,8 @@ export interface Job<V extends object = Variables> {
   readonly runQueue?: string | undefined;
   /** With `run`: the format of its input and result, 2027 or 0. */
   readonly runEdition?: number | undefined;
+  /** With `run`: what its caller has left to a worker's definition, as a sum of 1 for `attempts`, 2 for `backoff` and 4 for `onExhausted`. */
+  readonly runUnsetOptions?: number | undefined;
 }
 
 const KINDS: Readonly<Record<number, JobKind>> = {
@@ -185,6 +187,7 @@ class WireBackedJob<V extends object> implements Job<V> {
   readonly run: RunOfJob | undefined;
   readonly runFailsWhenExhausted: boolean | undefined;
   readonly runEdition: number | undefined;
+  readonly runUnsetOptions: number | undefined;
   readonly runQueue: string | undefined;
   readonly #id: string | undefined;
   #variables: V | undefined;
@@ -218,6 +221,7 @@ class WireBackedJob<V extends object> implements Job<V> {
     this.runFailsWhenExhausted = wire.runFailsWhenExhausted;
     this.runQueue = wire.runQueue;
     this.runEdition = wire.runEdition;
+    this.runUnsetOptions = wire.runUnsetOptions;
     this.#id = wire.jobId;
   }
 

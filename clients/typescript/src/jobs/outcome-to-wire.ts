@@ -1,5 +1,5 @@
 /** Converts the outcomes of jobs to messages of the job stream. */
-import type { Outcome } from '@millrace/proto/v1/job_stream';
+import type { DefinedOptions, Outcome } from '@millrace/proto/v1/job_stream';
 import { invalidArgument } from '../errors/errors.ts';
 import { parseDuration } from '../values/duration.ts';
 import { keyToWire } from '../values/keys.ts';
@@ -11,7 +11,17 @@ import type { JobOutcome } from './job-stream-types.ts';
 type OutcomeOf<K extends JobOutcome['kind']> = Extract<JobOutcome, { readonly kind: K }>;
 const FIELDS: { readonly [K in JobOutcome['kind']]: NamesOf<OutcomeOf<K>> } = {
   complete: { kind: true, jobKey: true, leaseToken: true, variables: true, result: true },
-  fail: { kind: true, jobKey: true, leaseToken: true, retries: true, message: true, stackTrace: true, backoff: true, variables: true },
+  fail: {
+    kind: true,
+    jobKey: true,
+    leaseToken: true,
+    retries: true,
+    message: true,
+    stackTrace: true,
+    definition: true,
+    backoff: true,
+    variables: true,
+  },
   error: { kind: true, jobKey: true, leaseToken: true, code: true, message: true, variables: true },
   giveBack: { kind: true, jobKey: true, leaseToken: true },
   extend: { kind: true, jobKey: true, leaseToken: true, lease: true },
@@ -33,10 +43,18 @@ export function outcomeToWire(outcome: JobOutcome): Outcome {
     case 'fail': {
       const backoffMs = BigInt(parseDuration(outcome.backoff ?? 0));
       const { retries, message, stackTrace } = outcome;
+      const definition = outcome.definition && definitionToWire(outcome.definition);
       return {
         jobKey,
         leaseToken,
-        fail: { retries, backoffMs, message: message ?? '', stackTrace, variables: encodeVariablesLeniently(outcome.variables) },
+        fail: {
+          retries,
+          backoffMs,
+          message: message ?? '',
+          stackTrace,
+          definition,
+          variables: encodeVariablesLeniently(outcome.variables),
+        },
       };
     }
     case 'error':
@@ -50,6 +68,11 @@ export function outcomeToWire(outcome: JobOutcome): Outcome {
     case 'extend':
       return { jobKey, leaseToken, extendLease: { leaseMs: BigInt(parseDuration(outcome.lease)) } };
   }
+}
+
+function definitionToWire({ attempts, backoff, onExhausted }: NonNullable<OutcomeOf<'fail'>['definition']>): DefinedOptions {
+  const [backoffFromMs, backoffToMs] = [backoff?.from, backoff?.to].map((one) => (one === undefined ? one : BigInt(parseDuration(one))));
+  return { attempts, backoffFromMs, backoffToMs, failWhenExhausted: onExhausted && onExhausted === 'fail' };
 }
 
 function checkFields(outcome: JobOutcome): void {

@@ -33,6 +33,7 @@ const JOB_FIELDS: NamesOf<Job & { readonly cluster: string }> = {
   run: true,
   runFailsWhenExhausted: true,
   runEdition: true,
+  runUnsetOptions: true,
   runQueue: true,
   cluster: true,
 };

@@ -141,7 +141,7 @@ test.each([
   await expect(client.enqueue('refused', {}, options as object)).rejects.toMatchObject(refused);
 });
 
-test('a worker warns once of each option in which a run differs from its definition, and changes none', async () => {
+test('a worker warns once of each option in which a run differs from its definition, unless it can supply that', async () => {
   const warnings: unknown[][] = [];
   const log: Logger = {
     ...silentLogger,
@@ -154,9 +154,12 @@ test('a worker warns once of each option in which a run differs from its definit
       .task(payOut, ({ retries }) => ({ retries }))
       .task(capped, { attempts: 1 }, () => ({})),
   );
-  const resultOf = async (job: string | typeof payOut): Promise<unknown> => await client.result((await client.enqueue(job)).key);
+  const resultOf = async (job: string | typeof payOut, options = {}): Promise<unknown> =>
+    await client.result((await client.enqueue(job, {}, options)).key);
   expect([await resultOf(payOut), await resultOf('capped'), warnings]).toEqual([{ retries: 1 }, {}, []]);
-  expect([await resultOf('pay-out'), await resultOf('pay-out')]).toEqual([{ retries: 20 }, { retries: 20 }]);
+  expect([await resultOf('pay-out', { queue: 'bank' }), warnings]).toEqual([{ retries: 1 }, []]);
+  const own = { attempts: 20, backoff: { from: '1s' }, onExhausted: 'fail' };
+  expect([await resultOf('pay-out', own), await resultOf('pay-out', own)]).toEqual([{ retries: 20 }, { retries: 20 }]);
   expect(warnings).toEqual([
     ['attempts', 1, 20],
     ['backoff.from', 5_000, 1_000],

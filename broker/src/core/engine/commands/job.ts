@@ -5,6 +5,7 @@ import { GIVEN_BACK, saysGivenBack } from '../../protocol/legacy-texts.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { job } from '../../protocol/values/job.ts';
+import { withDefinedOptions } from '../enqueue/defined-options.ts';
 import { completePlainRun } from '../enqueue/plain-run.ts';
 import { keepResult } from '../enqueue/result.ts';
 import { passMailbox, unreadInput } from '../enqueue/send.ts';
@@ -134,10 +135,11 @@ function completeListener(p: Processing, row: JobRow, variables: string): void {
   p.followWhole('PROCESS_INSTANCE', 'COMPLETE_EXECUTION_LISTENER', context.key, context.value);
 }
 
-function failJob(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command, 'fail', OPEN);
-  if (isProblem(row)) return row;
-  if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
+function failJob(p: Processing, given: Command): Rejection | undefined {
+  const open = openJob(p, given, 'fail', OPEN);
+  if (isProblem(open)) return open;
+  if (isInterrupted(p, given.key, open.value)) return yieldForUndo(p, given, open);
+  const [row, command] = withDefinedOptions(open, given);
   const isReturn = isGivenBack(command.value, row);
   // As a failure, it would use up a start of the rate.
   if (isReturn && row.value.lostLeasesMax >= 0 && command.value.retryBackoff <= 0) return yieldJob(p, command);

@@ -29,18 +29,19 @@ export const lastingRequestCommands: Processors<'LASTING_REQUEST'> = {
 
 /** A refusal is not remembered: it has changed nothing, so a repeat tries anew. */
 export function enqueueOnce(p: Processing, command: Creation, enqueue: Processor<'PROCESS_INSTANCE_CREATION'>): Rejection | undefined {
-  const { lastingDigest: digest, tenantId, businessId, requestId } = command.value;
+  const { lastingDigest: digest, inputDigest, tenantId, businessId, requestId } = command.value;
   const first = p.state.lastingRequests.find(digest);
-  if (first !== undefined) return answerAgain(p, first);
+  if (first !== undefined) return refuseOtherInput(first, inputDigest) ?? answerAgain(p, first);
   const text = businessId || requestId;
   // With a referral, the command goes on to be refused as held elsewhere.
   if (command.value.claim === 'IF_KNOWN' && p.state.lastingRequests.find(requestId) === undefined)
     return redirectMessage(p, text) ?? refuseEra(p, command.value) ?? verdict('notHeld');
   // Within a line, referrals know a request by its id.
-  const value = { ...command.value, lastingDigest: '', requestId: businessId === '' ? '' : requestId };
+  const value = { ...command.value, lastingDigest: '', inputDigest: '', requestId: businessId === '' ? '' : requestId };
   const refused =
     (command.key < 0 ? redirectMessage(p, text) : undefined) ?? refuseWhenFull(p, tenantId) ?? enqueue(p, { ...command, value });
-  if (refused === undefined) remember(p, text, { digest, tenantId, ...answeredRun(p.lastAnswer as Creation, p.config.partition) });
+  if (refused === undefined)
+    remember(p, text, { digest, inputDigest, tenantId, ...answeredRun(p.lastAnswer as Creation, p.config.partition) });
   return refused;
 }
 
@@ -59,6 +60,16 @@ export function answeredRun({ intent, key, value }: Creation, partition: number)
     isRepeated: intent === 'JOINED' && value.processInstanceKey < 0,
     isStopped: value.isStopped,
   };
+}
+
+/** A value that only one of the calls has sealed or offloaded may be the same, so such inputs are not compared. */
+function refuseOtherInput(first: FirstAnswer, inputDigest: string): Rejection | undefined {
+  const [places, firstPlaces] = [inputDigest, first.inputDigest].map((digest) => digest.split(':')[0]);
+  if (inputDigest === first.inputDigest || places !== firstPlaces) return undefined;
+  return rejection(
+    'INVALID_ARGUMENT',
+    `Expected the input with which this request id has got run ${first.runKey}, but it differs: use a new request id for another call`,
+  );
 }
 
 function answerAgain(p: Processing, { runKey, isRepeated, isStopped }: FirstAnswer): undefined {

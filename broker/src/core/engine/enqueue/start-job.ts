@@ -4,7 +4,14 @@ import { partsOfJobId } from '../../protocol/job-id.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { DEFAULT_RUN_OPTIONS, hasRunDefaults, type JobOptions, type RunOptions, runOptions } from '../../protocol/values/job-options.ts';
+import {
+  DEFAULT_RUN_OPTIONS,
+  DEFAULTS_BY_UNSET,
+  hasRunDefaults,
+  type JobOptions,
+  type RunOptions,
+  runOptions,
+} from '../../protocol/values/job-options.ts';
 import { contextOf, type ElementContext, valueInScope } from '../lifecycle/element-context.ts';
 import { createJob, type JobPlan } from '../lifecycle/jobs.ts';
 import { type NewInstance, processValue } from '../lifecycle/start.ts';
@@ -104,8 +111,8 @@ export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }
 export function runOptionsOf(options: JobOptions, id: string): RunOptions {
   const { id: inner } = options.inSequence;
   if (id === '' && inner === '') {
-    if (hasRunDefaults(options, DEFAULT_RUN_OPTIONS)) return DEFAULT_RUN_OPTIONS;
-    if (hasRunDefaults(options)) return runOptions.initial;
+    if (hasRunDefaults(options, DEFAULT_RUN_OPTIONS)) return DEFAULTS_BY_UNSET[options.unsetOptions] ?? DEFAULT_RUN_OPTIONS;
+    if (hasRunDefaults(options) && options.unsetOptions === 0) return runOptions.initial;
   }
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
   return runOptions.complete({
@@ -114,6 +121,7 @@ export function runOptionsOf(options: JobOptions, id: string): RunOptions {
     attempts,
     failsWhenExhausted,
     edition: options.edition,
+    unsetOptions: options.unsetOptions,
     keepIdMs,
     keepCompletedMs,
     keepFailedMs,

@@ -1,5 +1,5 @@
 /** The options of an enqueued job, as records hold them. A default is the initial value, so nothing is written for it. */
-import { type FieldValue, flag, int, remoteKey, shape, since, text, word } from '../field.ts';
+import { type FieldValue, flag, hintSince, int, remoteKey, shape, since, text, word } from '../field.ts';
 import { ATTEMPTS_DEFAULT } from '../job-definition.ts';
 import { backoffProblem } from '../stored-backoff.ts';
 
@@ -12,6 +12,9 @@ export const EDITION = 2027;
 
 /** In the order of their numbers in the contract. RESTART is that of a retry: it fails unless the run with the id has ended. */
 export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as const;
+
+/** The bits of `unsetOptions`: what the caller has left to the definition of a worker. The contract has the same. */
+export const UNSET = { attempts: 1, backoff: 2, end: 4, all: 7 } as const;
 
 export const jobOptions = shape({
   attempts: int(ATTEMPTS_DEFAULT),
@@ -48,6 +51,7 @@ export const jobOptions = shape({
   keptUntilMs: since(5, int(-1)),
   /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
   inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: word(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
+  unsetOptions: hintSince(6, int()),
 });
 
 /** The options that the job of a run keeps, so that they move and are paged out with it. */
@@ -69,6 +73,8 @@ export const runOptions = shape({
   isInSequence: since(5, flag()),
   /** That of its caller; 0: none. */
   edition: since(5, int()),
+  /** Of the command FAIL: those that the worker's definition sets, with the values here and in the backoff of the job. */
+  unsetOptions: hintSince(6, int()),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
@@ -76,7 +82,12 @@ export type RunOptions = FieldValue<typeof runOptions>;
 /** The options of a run whose caller gives none. The initial ones are those of callers with format 0. */
 export const DEFAULT_RUN_OPTIONS: RunOptions = runOptions.complete({ failsWhenExhausted: true, edition: EDITION });
 
-/** Whether all but the id are as in `defaults`. */
+/** The same for each value of `unsetOptions`. */
+export const DEFAULTS_BY_UNSET: readonly RunOptions[] = Array.from({ length: UNSET.all + 1 }, (_, unsetOptions) =>
+  runOptions.complete({ ...DEFAULT_RUN_OPTIONS, unsetOptions }),
+);
+
+/** Whether all but the id and `unsetOptions` are as in `defaults`. */
 export function hasRunDefaults(
   options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>,
   defaults = runOptions.initial,

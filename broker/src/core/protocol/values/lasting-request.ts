@@ -1,5 +1,5 @@
 /** Records about the request ids of enqueued jobs that their callers want to be remembered for long. */
-import { type FieldValue, flag, int, list, remoteKey, shape, text } from '../field.ts';
+import { type FieldValue, flag, int, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** How long a lasting request id is remembered at least. Milliseconds. */
@@ -19,6 +19,8 @@ export const firstAnswer = shape({
   runKey: remoteKey(),
   isRepeated: flag(),
   isStopped: flag(),
+  /** A hash of where the input has values of a codec, a colon, and a hash of the rest. Empty: unknown. */
+  inputDigest: since(6, text()),
 });
 
 export type FirstAnswer = FieldValue<typeof firstAnswer>;

@@ -1,6 +1,6 @@
 /** Records of process instances: their life, creation, result, migration and modification. */
 
-import { definitionKey, documentText, flag, int, key, list, shape, since, text, word } from '../field.ts';
+import { definitionKey, documentText, flag, hintSince, int, key, list, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { jobOptions } from './job-options.ts';
@@ -144,6 +144,8 @@ export const processInstanceCreation = valueType({
     lastingDigest: since(5, text()),
     /** Of the ENQUEUE of a retry: the output that its run begins with. Finished steps do not emit again. */
     output: since(5, list(outputItem)),
+    /** With `lastingDigest`: see the field of the first answer. */
+    inputDigest: hintSince(6, text()),
   },
 });
 

@@ -3,6 +3,7 @@
  * broker.
  */
 
+import { withoutHints } from '../../../core/protocol/hints.ts';
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -59,8 +60,9 @@ export class PartitionProxy implements Partition {
     return this.#local?.isFull ?? false;
   }
 
-  async submit(command: AnyCommand, options?: SubmitOptions): Promise<Answer> {
-    if (this.#parts.refusalOf?.(command) !== undefined) return this.#submitAboveLevel(command, options);
+  async submit(given: AnyCommand, options?: SubmitOptions): Promise<Answer> {
+    const command = this.#parts.refusalOf?.(given) === undefined ? given : withoutHints(given);
+    if (this.#parts.refusalOf?.(command) !== undefined) return this.#submitAboveLevel(given, options);
     if (command.valueType !== 'JOB' && command.valueType !== 'JOURNAL') return this.#sender.submit(command, options);
     const deadlineMs = this.held.deadlineOf(command.key);
     const answer = await this.#sender.submit(command, options);
@@ -75,7 +77,7 @@ export class PartitionProxy implements Partition {
     const status = await this.leaderStatus().catch(() => undefined);
     if (status === undefined) return UNKNOWN_LEVEL;
     learnLevel?.(status.level ?? 0);
-    const refusal = refusalOf?.(command);
+    const refusal = refusalOf?.(withoutHints(command));
     return refusal === undefined ? this.submit(command, options) : { kind: 'record', record: refusal, position: 0 };
   }
 

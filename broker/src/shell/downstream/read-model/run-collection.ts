@@ -19,6 +19,7 @@ export type StoredRunOptions = readonly [
   keepFailedMs: number,
   idInSequence?: string,
   edition?: number,
+  unsetOptions?: number,
 ];
 
 export const runs = {

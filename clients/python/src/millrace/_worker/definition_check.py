@@ -1,18 +1,39 @@
-"""Warns when a run has other options than the job definition of its task."""
+"""Gives a run the options of its task's job definition that it lacks, and warns of other ones."""
 
 import logging
 from typing import TYPE_CHECKING, Any
 
+from millrace._time import backoff_ms
 from millrace._worker.log import event
 
 if TYPE_CHECKING:
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+    from millrace._contract.millrace.v1.job_stream_pb2 import DefinedOptions
     from millrace.jobs import JobOptions
 
+_UNSET_ATTEMPTS, _UNSET_END = 1, 4
 _MESSAGE = (
     "a run differs from its job definition, and keeps its own option: "
     "enqueue with the definition, or pass the option"
 )
+
+
+def supply_options(definition: JobOptions, wire: ActivatedJob) -> None:
+    """Count with the definition now. The broker takes it over only with the first failure."""
+    if definition.attempts is not None and wire.runUnsetOptions & _UNSET_ATTEMPTS:
+        wire.retries, wire.runAttempts = min(wire.retries, definition.attempts), definition.attempts
+    if definition.on_exhausted is not None and wire.runUnsetOptions & _UNSET_END:
+        wire.runFailsWhenExhausted = definition.on_exhausted == "fail"
+
+
+def write_definition(definition: JobOptions, message: DefinedOptions) -> None:
+    """Fill in the options that a failure offers to its run."""
+    if definition.attempts is not None:
+        message.attempts = definition.attempts
+    if definition.backoff is not None:
+        message.backoff_from_ms, message.backoff_to_ms = backoff_ms(definition.backoff)
+    if definition.on_exhausted is not None:
+        message.fail_when_exhausted = definition.on_exhausted == "fail"
 
 
 def check_definition(definition: JobOptions, wire: ActivatedJob, reported: set[str]) -> None:

@@ -12,6 +12,7 @@ from millrace._standard_form import for_run, is_of_old_run
 from millrace._time import milliseconds
 from millrace._unopened import NeedsCodec
 from millrace._values import as_variables, is_record
+from millrace._worker.definition_check import write_definition
 from millrace._worker.failures import (
     asked_backoff,
     asked_retries,
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
     from millrace._time import Duration
     from millrace._worker.held import HeldJob
     from millrace.codec._session import Session
+    from millrace.jobs import JobOptions
 
     BackoffPolicy = Callable[[int], Duration]
 
@@ -126,6 +128,8 @@ class Failed:
     """The attempt failed. Without retries there is an incident."""
 
     metric: ClassVar[str] = "failed"
+    definition: JobOptions | None = None
+    """That of the task, if the run lacks options."""
 
     def __init__(
         self,
@@ -150,6 +154,8 @@ class Failed:
         message.fail.message = self.message
         message.fail.variables = self.variables
         message.fail.stack_trace = self.stack_trace
+        if self.definition is not None:
+            write_definition(self.definition, message.fail.definition)
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
         return _FAIL_JOB, gateway.FailJobRequest(
@@ -207,13 +213,20 @@ class Postponed(GivenBack):
     """Given back for a while. Only a failure can name a wait; it leaves the retries as they are."""
 
     def __init__(self, retries: int, delay_ms: int) -> None:
-        self._failure = Failed(_GIVEN_BACK, retries=retries, backoff=delay_ms / 1_000)
+        self.failure = Failed(_GIVEN_BACK, retries=retries, backoff=delay_ms / 1_000)
 
     def write(self, message: pb.Outcome) -> None:
-        self._failure.write(message)
+        self.failure.write(message)
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
-        return self._failure.call(job)
+        return self.failure.call(job)
+
+
+def offer_definition(held: HeldJob, outcome: Outcome) -> None:
+    """Let a failure carry the task's definition, if its run lacks options."""
+    failure = outcome.failure if isinstance(outcome, Postponed) else outcome
+    if isinstance(failure, Failed) and held.wire.runUnsetOptions:
+        failure.definition = held.job_type.definition
 
 
 class Extended:

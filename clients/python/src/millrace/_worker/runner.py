@@ -15,7 +15,7 @@ from millrace._unopened import MEMBER, without_envelopes
 from millrace._worker import checkpoints
 from millrace._worker.abandoned import Abandoned, give_up
 from millrace._worker.attempt import STOP_MAX
-from millrace._worker.definition_check import check_definition
+from millrace._worker.definition_check import check_definition, supply_options
 from millrace._worker.failure_hook import call_on_failure
 from millrace._worker.hand_over import hand_over
 from millrace._worker.health import UNREACHED_WAIT_MAX
@@ -33,6 +33,7 @@ from millrace._worker.outcome import (
     is_refusal,
     of_error,
     of_returned,
+    offer_definition,
     redacted,
     send,
     without_variables,
@@ -261,6 +262,7 @@ class Runner:
         """Begin a job that has a credit, and that the worker does not hold."""
         attempt = self._attempts.get(wire.key, 0) + 1 if self._attempts else 1
         if job_type.definition is not None:
+            supply_options(job_type.definition, wire)
             check_definition(job_type.definition, wire, job_type.differing_options)
         held = HeldJob(self, job_type, wire, arrived, attempt)
         self.held[wire.key] = held
@@ -315,6 +317,7 @@ class Runner:
             held.lost, outcome = "ended", None
         if outcome is None or held.lost == "gone":
             return self._finish(held, "gone", f"the lease is lost: {held.lost}")
+        offer_definition(held, outcome)
         if isinstance(outcome, Failed):
             held.job_type.failures.log(held.wire, outcome)
         elif isinstance(outcome, HandedOver):

@@ -6,6 +6,7 @@ import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
 import {
   DEFAULT_RUN_OPTIONS,
+  DEFAULTS_BY_UNSET,
   hasRunDefaults,
   jobOptions,
   RUN_KEEP_MS_MIN,
@@ -23,7 +24,7 @@ import type { Tables } from './tables.ts';
 type Job = RecordOf<'JOB'>;
 type Backoff = Pick<Job['value'], 'backoffFromMs' | 'backoffToMs'>;
 
-const DEFAULT_OPTIONS_TEXT = optionsText(DEFAULT_RUN_OPTIONS, jobOptions.initial);
+const DEFAULT_TEXTS = DEFAULTS_BY_UNSET.map((run) => optionsText(run, jobOptions.initial));
 
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
@@ -110,7 +111,7 @@ export function runCanceled(tables: Tables, { value: { run, processInstanceKey }
 function keepOptions(tables: Tables, value: Job['value']): void {
   const { processInstanceKey: key, run } = value;
   const isDefault = !run.isInSequence && hasDefaultBackoff(value) && hasRunDefaults(run, DEFAULT_RUN_OPTIONS);
-  const options = isDefault ? DEFAULT_OPTIONS_TEXT : optionsText(run, value);
+  const options = (isDefault ? DEFAULT_TEXTS[run.unsetOptions] : undefined) ?? optionsText(run, value);
   tables.runs.create(key, { key, instance: key, expires: null, options, failed: 0, queue: run.queue || null });
 }
 
@@ -129,5 +130,5 @@ function optionsText(run: RunOptions, { backoffFromMs, backoffToMs }: Backoff): 
     run.keepFailedMs,
   ];
   const later = run.edition === 0 && !run.isInSequence ? [] : [run.isInSequence ? run.id : '', ...(run.edition === 0 ? [] : [run.edition])];
-  return JSON.stringify([...options, ...later]);
+  return JSON.stringify([...options, ...later, ...(run.edition === 0 || run.unsetOptions === 0 ? [] : [run.unsetOptions])]);
 }

@@ -1,23 +1,27 @@
 /** FailJob: reports that a job has failed. */
 
 import { FailJobRequest, FailJobResponse } from '@millrace/proto/gateway';
+import type { DefinedOptions } from '@millrace/proto/v1/job_stream';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { keptStackTrace } from '../../../../core/protocol/stack-traces.ts';
+import type { Value } from '../../../../core/protocol/value-types.ts';
+import { jobOptionsProblem, runOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
 import { FailureDetails } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { commandCodec, type Message, OUTCOME } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
+import { jobOptionsOf, unsetOptionsOf } from '../enqueue/enqueue-command.ts';
 import { jobCommand, type OfJob } from '../jobs/job-command.ts';
 import { operations } from '../operations.ts';
 import { checkedVariables, durationMs } from '../request-fields.ts';
 
-/** Zeebe's request has no field for the stack trace. */
+/** Zeebe's request has no field for the stack trace or the definition. */
 const FAILURE: Message<FailJobRequest & FailureDetails> = {
   encode: (failure, writer) => FailureDetails.encode(failure, FailJobRequest.encode(failure, writer)),
   decode: (bytes) => ({ ...FailJobRequest.decode(bytes), ...FailureDetails.decode(bytes) }),
 };
 
-/** Stores the retries as they are sent, also negative ones. Only the job stream has a stack trace. */
-export const failJob: CommandRpc<FailJobRequest & OfJob & { readonly stackTrace?: string | undefined }, FailJobResponse> = {
+/** Stores the retries as they are sent, also negative ones. Only the job stream has the details. */
+export const failJob: CommandRpc<FailJobRequest & OfJob & Partial<FailureDetails>, FailJobResponse> = {
   name: 'FailJob',
   operation: operations.failJob,
   codec: commandCodec(FAILURE, FailJobResponse, OUTCOME),
@@ -31,7 +35,17 @@ export const failJob: CommandRpc<FailJobRequest & OfJob & { readonly stackTrace?
       retryBackoff: durationMs(request.retryBackOff),
       errorMessage: request.errorMessage,
       stackTrace: keptStackTrace(request.stackTrace ?? ''),
+      ...(request.definition && definedMembers(request.definition)),
     });
   },
   respond: () => ({}),
 };
+
+/** A definition that `enqueue` would refuse is ignored, so that the failure still counts. */
+function definedMembers(definition: DefinedOptions): Partial<Value<'JOB'>> {
+  const options = jobOptionsOf({ ...definition, priority: 0 });
+  if (jobOptionsProblem(options) !== undefined) return {};
+  const { attempts, backoffFromMs, backoffToMs, failsWhenExhausted } = options;
+  const unsetOptions = UNSET.all - unsetOptionsOf({ ...definition, endIsDefault: definition.failWhenExhausted === undefined });
+  return { backoffFromMs, backoffToMs, run: runOptions.complete({ attempts, failsWhenExhausted, unsetOptions }) };
+}

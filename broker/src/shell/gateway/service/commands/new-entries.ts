@@ -8,7 +8,7 @@ import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { EDITION, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../../core/protocol/values/journal.ts';
-import { jobOptionsOf } from '../enqueue/enqueue-command.ts';
+import { jobOptionsOf, unsetOptionsOf } from '../enqueue/enqueue-command.ts';
 import { JsonScan } from '../json-scan.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedVariables, durationMs } from '../request-fields.ts';
@@ -126,6 +126,7 @@ function callOf(call: proto.CallEntry): Members {
   const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
   const jobOptions = {
     ...jobOptionsOf({ ...call, ...given, priority }, call.queue),
+    unsetOptions: unsetOptionsOf(given),
     delayMs: lengthMs(call.delayMs ?? 0n),
     atMs: dateMs(call.atMs),
   };

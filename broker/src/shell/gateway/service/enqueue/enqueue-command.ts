@@ -12,7 +12,7 @@ import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts'
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem } from '../../../../core/protocol/tags.ts';
-import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { EDITION, IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem, UNSET } from '../../../../core/protocol/values/job-options.ts';
 import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
@@ -21,6 +21,7 @@ import { requestIdRefusal } from '../commands/request-id.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant, checkedVariables, durationMs } from '../request-fields.ts';
+import { inputDigestOf } from './input-digest.ts';
 
 /** Most jobs that share a request id. They all go to one partition. */
 const PARTS_MAX = 100;
@@ -71,6 +72,12 @@ export function jobOptionsOf(options: WireOptions | undefined, queue = ''): JobO
   });
 }
 
+/** The bits of {@link UNSET}. */
+export function unsetOptionsOf({ attempts, backoffFromMs, backoffToMs, endIsDefault }: Partial<WireOptions>): number {
+  const backoff = (backoffFromMs ?? backoffToMs) === undefined ? UNSET.backoff : 0;
+  return (attempts === undefined ? UNSET.attempts : 0) + backoff + (endIsDefault === true ? UNSET.end : 0);
+}
+
 /** A negative time must not become -1, which stands for none. */
 function keptMs(given: bigint | undefined): number {
   return given === undefined ? -1 : durationMs(given < 0n ? given - 1n : given);
@@ -108,7 +115,11 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   if (isProblem(tenantId)) return tenantId;
   const tags = request.tags?.values ?? processInstanceCreation.codec.initial.tags;
   const value = processInstanceCreation.codec.complete({ bpmnProcessId, variables, tenantId, businessId: id, requestId, enqueued, tags });
-  const lasting = request.lastingRequest === true && { ...value, lastingDigest: digestOf(request) };
+  const lasting = request.lastingRequest === true && {
+    ...value,
+    lastingDigest: digestOf(request),
+    inputDigest: inputDigestOf(variables || '{}', request.requestId),
+  };
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: lasting || value };
 }
 
@@ -141,6 +152,7 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
   if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
+  if (request.options?.edition === EDITION) all.unsetOptions = unsetOptionsOf(request.options);
   // The retry of a run that has ended would come after the later runs of its sequence.
   if (request.sequence !== undefined && request.options?.endIsDefault === true) all.failsWhenExhausted = false;
   if (request.sequence !== undefined && id !== '')

@@ -44,7 +44,14 @@ const values = fc.record({
   lostLeasesMax: fc.integer({ min: -1, max: 3 }),
   enqueuedAt: fc.oneof(fc.constant(-1), counter),
   run: fc
-    .record({ id: text, attempts: fc.nat(), failsWhenExhausted: fc.boolean(), queue: text, edition: fc.constantFrom(0, 2027) })
+    .record({
+      id: text,
+      attempts: fc.nat(),
+      failsWhenExhausted: fc.boolean(),
+      queue: text,
+      edition: fc.constantFrom(0, 2027),
+      unsetOptions: fc.nat(7),
+    })
     .map((run) => ({ ...valueTypes.JOB.codec.initial.run, ...run })),
 });
 
@@ -65,6 +72,7 @@ test('the generated decoder reads each field of a job, and the contract has no f
         runAttempts: value.run.attempts,
         runFailsWhenExhausted: value.run.failsWhenExhausted,
         runEdition: value.run.edition,
+        runUnsetOptions: value.run.unsetOptions || undefined,
         runQueue: value.run.queue || undefined,
       };
       expect(decoded).toEqual({ ...expected, ...(hasRun && run) });

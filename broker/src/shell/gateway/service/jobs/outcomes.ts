@@ -78,8 +78,18 @@ function addOutcome(commands: CommandBatch<Settled>, outcome: Outcome): void {
   } else if (complete !== undefined)
     commands.add(completeJob, { jobKey, jobLeaseToken, operationReference, variables: complete.variables, result: complete.result });
   else if (fail !== undefined) {
-    const { variables, retries, message: errorMessage, backoffMs: retryBackOff, stackTrace } = fail;
-    commands.add(failJob, { jobKey, jobLeaseToken, operationReference, variables, retries, errorMessage, retryBackOff, stackTrace });
+    const { variables, retries, message: errorMessage, backoffMs: retryBackOff, stackTrace, definition } = fail;
+    commands.add(failJob, {
+      jobKey,
+      jobLeaseToken,
+      operationReference,
+      variables,
+      retries,
+      errorMessage,
+      retryBackOff,
+      stackTrace,
+      definition,
+    });
   } else if (error !== undefined)
     commands.add(throwError, {
       jobKey,

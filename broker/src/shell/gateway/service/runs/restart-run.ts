@@ -8,7 +8,7 @@ import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
-import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
+import { type JobOptions, jobOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
 import type { RunView } from '../../../../core/protocol/values/run.ts';
 import { isDiscard, type OutputItem, outputItem, PARTS_LEVEL } from '../../../../core/protocol/values/run-output.ts';
 import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
@@ -105,7 +105,7 @@ async function start(source: Source, change: Change, context: ServiceContext, re
     queue: run.queue || undefined,
     variables: change.input ?? run.input,
     tags: { values: [...run.tags] },
-    options: jobOptionsToWire(options),
+    options: { ...jobOptionsToWire(options), ...leftUnset(options) },
     keepIdMs: BigInt(options.keepIdMs),
     requestId: `millrace:retry:${key}`,
   };
@@ -119,6 +119,15 @@ async function start(source: Source, change: Change, context: ServiceContext, re
     submitJob([restartRun, restartByKey], request, { ...job, ifExists: IfExists.IF_EXISTS_AFTER }, context, requester);
   const enqueue = (): Promise<EnqueueJobResponse | Refusal> => withJobDefinition(context, job, send);
   return await (run.idInSequence === '' ? enqueue() : takeIdInSequence(source, enqueue, context, requester));
+}
+
+/** What the caller of a run has left to a worker's definition stays so in its retry. */
+function leftUnset({ unsetOptions }: JobOptions): object {
+  return {
+    ...((unsetOptions & UNSET.attempts) !== 0 && { attempts: undefined }),
+    ...((unsetOptions & UNSET.backoff) !== 0 && { backoffFromMs: undefined, backoffToMs: undefined }),
+    ...((unsetOptions & UNSET.end) !== 0 && { endIsDefault: true }),
+  };
 }
 
 /** The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one, under its first key. */
@@ -307,9 +316,18 @@ export async function isScheduled(run: Item<'runs'>, history: RunHistory): Promi
 function optionsOf({ options }: Item<'runs'>, { priority, retries, attempt }: Item<'jobs'>): JobOptions {
   // Of a run from before feature level 4, only the count of its attempts tells that it had fewer than the default.
   if (options === null) return jobOptions.complete({ priority, attempts: Math.max(1, Math.min(ATTEMPTS_DEFAULT, retries + attempt - 1)) });
-  const [attempts, backoffFromMs, backoffToMs, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, , edition = 0] = JSON.parse(
-    options,
-  ) as StoredRunOptions;
+  const [
+    attempts,
+    backoffFromMs,
+    backoffToMs,
+    failsWhenExhausted,
+    keepIdMs,
+    keepCompletedMs,
+    keepFailedMs,
+    ,
+    edition = 0,
+    unsetOptions = 0,
+  ] = JSON.parse(options) as StoredRunOptions;
   return jobOptions.complete({
     priority,
     attempts,
@@ -320,5 +338,6 @@ function optionsOf({ options }: Item<'runs'>, { priority, retries, attempt }: It
     keepCompletedMs,
     keepFailedMs,
     edition,
+    unsetOptions,
   });
 }

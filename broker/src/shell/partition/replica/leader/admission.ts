@@ -2,6 +2,7 @@
 
 import { queueName } from '../../../../core/engine/state/jobs.ts';
 import { isRead, isWatch } from '../../../../core/protocol/command-intents.ts';
+import { withoutHints } from '../../../../core/protocol/hints.ts';
 import type { AnyCommand, CommandOf } from '../../../../core/protocol/record.ts';
 import { job, ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
 import { ALLOWANCES, type CommandEffect, dataBytes, effectOf } from '../budgets/command-effect.ts';
@@ -75,7 +76,11 @@ export class Admission {
       return Promise.resolve({ kind: 'tooLarge', reason: `the command is too large: it has ${bytes} bytes (limit ${COMMAND_BYTES_MAX})` });
     }
     const rejection = engine.refusalOf(command, this.comingLevel);
-    if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
+    if (rejection !== undefined) {
+      const plain = withoutHints(command);
+      const record = engine.refusalOf(plain, this.comingLevel);
+      return record === undefined ? this.#admit(plain, options) : Promise.resolve({ kind: 'record', record, position: 0 });
+    }
     if (isRead(command)) return this.#read(command, options);
     const allBytes = isPlain(command) ? bytes : Math.max(bytes, dataBytes(command.value));
     const ofRoom = this.#roomRefusal(command, allBytes, options);

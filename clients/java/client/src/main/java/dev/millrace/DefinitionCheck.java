@@ -2,16 +2,57 @@ package dev.millrace;
 
 import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.JobOptions;
+import dev.millrace.contract.v1.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Warns once of each option in which a run differs from the job definition of its task. */
 final class DefinitionCheck {
   private static final String CODE = "worker-definition-differs";
+  private static final int UNSET_ATTEMPTS = 1;
+  private static final int UNSET_END = 4;
 
   record Difference(String option, Object defined, Object actual) {}
 
   private DefinitionCheck() {}
+
+  /** Gives a delivery the options that its caller has left unset, ahead of the broker. */
+  static ActivatedJob supplied(JobOptions defined, ActivatedJob job) {
+    if (defined == null || job.getRunUnsetOptions() == 0) {
+      return job;
+    }
+    var copy = job.toBuilder();
+    if (defined.hasAttempts() && (job.getRunUnsetOptions() & UNSET_ATTEMPTS) != 0) {
+      copy.setRetries(Math.min(job.getRetries(), defined.getAttempts()));
+      copy.setRunAttempts(defined.getAttempts());
+    }
+    if (defined.hasFailWhenExhausted() && (job.getRunUnsetOptions() & UNSET_END) != 0) {
+      copy.setRunFailsWhenExhausted(defined.getFailWhenExhausted());
+    }
+    return copy.build();
+  }
+
+  /** The broker takes those options over from a failure. */
+  static Outcome attached(JobOptions defined, ActivatedJob job, Outcome outcome) {
+    if (defined == null || job.getRunUnsetOptions() == 0 || !outcome.hasFail()) {
+      return outcome;
+    }
+    var copy = outcome.toBuilder();
+    var options = copy.getFailBuilder().getDefinitionBuilder();
+    if (defined.hasAttempts()) {
+      options.setAttempts(defined.getAttempts());
+    }
+    if (defined.hasBackoffFromMs()) {
+      options.setBackoffFromMs(defined.getBackoffFromMs());
+    }
+    if (defined.hasBackoffToMs()) {
+      options.setBackoffToMs(defined.getBackoffToMs());
+    }
+    if (defined.hasFailWhenExhausted()) {
+      options.setFailWhenExhausted(defined.getFailWhenExhausted());
+    }
+    return copy.build();
+  }
 
   static void warn(Session session, Task task, ActivatedJob job) {
     for (var one : differences(task.options().definition, job)) {

@@ -543,7 +543,8 @@ final class Run {
       job.failure = new Observers.Failure(verdict.failure(), outcome.getFail().getRetries() <= 0);
       session.failures.write(job.wire, outcome.getFail(), verdict.failure());
     }
-    session.report.begin(job, outcome, job.endsAt);
+    var sent = DefinitionCheck.attached(task.options().definition, job.wire, outcome);
+    session.report.begin(job, sent, job.endsAt);
   }
 
   /** Whether a last failure says nothing against the run, which must then not end or be undone. */

@@ -246,7 +246,9 @@ final class Session {
       credits.release(task);
       return;
     }
-    var fresh = new Held(job, task, arrivedAt, settings.lease(), settings.options().maxLifetime);
+    var supplied = DefinitionCheck.supplied(settings.options().definition, job);
+    var fresh =
+        new Held(supplied, task, arrivedAt, settings.lease(), settings.options().maxLifetime);
     held.put(job.getKey(), fresh);
     waiting.add(fresh);
     wakeRunner();

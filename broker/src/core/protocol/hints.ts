@@ -1,0 +1,31 @@
+/** Clears the hints of a command, for a cluster or a partition that is below their feature level. */
+import type { Field } from './field.ts';
+import type { AnyCommand } from './record.ts';
+import { valueTypes } from './value-types.ts';
+
+type Clear = (value: unknown) => unknown;
+
+const CLEARS = new Map(Object.entries(valueTypes).map(([name, { codec }]) => [name, clearOf(codec as Field<unknown>)]));
+
+/** The command may need a higher level all the same. */
+export function withoutHints(command: AnyCommand): AnyCommand {
+  const clear = CLEARS.get(command.valueType);
+  return clear === undefined ? command : ({ ...command, value: clear(command.value) } as AnyCommand);
+}
+
+/** Undefined if the field has no hint. */
+function clearOf({ isHint, initial, item, fields = {} }: Field<unknown>): Clear | undefined {
+  if (isHint) return () => initial;
+  const ofItem = item && Array.isArray(initial) ? clearOf(item) : undefined;
+  if (ofItem !== undefined) return (items) => (items as readonly unknown[]).map(ofItem);
+  const parts = Object.entries(fields).flatMap(([name, field]) => {
+    const clear = clearOf(field);
+    return clear === undefined ? [] : [{ name, clear }];
+  });
+  if (parts.length === 0) return undefined;
+  return (value) => {
+    const copy = { ...(value as Record<string, unknown>) };
+    for (const { name, clear } of parts) copy[name] = clear(copy[name]);
+    return copy;
+  };
+}
