@@ -496,15 +496,19 @@ func (o *openStream) write(ctx context.Context) {
 			return
 		}
 		o.gather()
+		o.mu.Lock()
+		isDone := o.closing && o.pending == 0
+		o.mu.Unlock()
+		if isDone {
+			// The broker gives back the jobs that are not acknowledged when this side closes.
+			o.acknowledge()
+		}
 		for _, message := range o.next() {
 			// An error ends the stream, and read returns it.
 			if o.wire.Send(message) != nil {
 				return
 			}
 		}
-		o.mu.Lock()
-		isDone := o.closing && o.pending == 0
-		o.mu.Unlock()
 		if isDone {
 			_ = o.wire.CloseSend()
 			return

@@ -95,3 +95,32 @@ async def test_credits_return_for_jobs_of_a_type_that_was_paused_while_it_subscr
             worker.pause()
             worker.resume()
             assert await asyncio.wait_for(sent.get(), 30) == 2
+
+
+@pytest.mark.asyncio
+async def test_jobs_are_acknowledged_before_a_stream_closes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("millrace._worker.stream._ACKNOWLEDGE_DELAY", 600)
+    acknowledged: asyncio.Queue[bool] = asyncio.Queue()
+
+    async def work(
+        requests: AsyncIterator[pb.WorkRequest], _: object
+    ) -> AsyncIterator[pb.WorkResponse]:
+        frames = []
+        async for request in requests:
+            frames.append(request.WhichOneof("frame"))
+            if request.HasField("subscribe"):
+                answer = pb.Subscribed(subscription=1, active=True, credits_max=9)
+                yield pb.WorkResponse(subscribed=answer)
+            elif request.HasField("credit") and frames.count("credit") == 1:
+                jobs = [ActivatedJob(key=1, type="lone", retries=3)]
+                yield pb.WorkResponse(jobs=pb.JobBatch(subscription=1, sequence=1, jobs=jobs))
+                yield pb.WorkResponse(drain={})
+        acknowledged.put_nowait("delivery_ack" in frames)
+
+    async with client_of(work) as client:
+        worker = Worker(client, drain_timeout=0)
+        worker.task("lone")(lambda _: asyncio.sleep(600))
+        async with worker:
+            assert await asyncio.wait_for(acknowledged.get(), 30)

@@ -11,6 +11,8 @@ Duration = float | timedelta
 """Seconds as a number, or a `timedelta`."""
 
 _SECONDS_MAX = 2**53 // 1_000
+_NUMERIC_DELAY_MAX = 50 * 365.25 * 86_400
+"""Every present time in seconds since the epoch is above this."""
 _NUMBER = r"\d+(?:\.\d+)?"
 _UNITS_MS = {
     "w|weeks?": 604_800_000,
@@ -51,6 +53,16 @@ def optional_ms(name: str, duration: Duration | None) -> int | None:
 def checked_delta(name: str, duration: Duration | None) -> timedelta | None:
     """Do the same for `millrace.api`."""
     return None if duration is None else timedelta(milliseconds=checked_ms(name, duration))
+
+
+def as_delay[D: Duration | None](delay: D) -> D:
+    """Return a delay or a sleep. Raise INVALID_ARGUMENT for a timestamp, such as `time.time()`."""
+    if isinstance(delay, int | float) and delay > _NUMERIC_DELAY_MAX:
+        raise invalid_argument(
+            f"Expected a delay in seconds, but {delay} is over 50 years and looks like a "
+            "timestamp. Pass a time as a datetime, or so long a delay as a timedelta"
+        )
+    return delay
 
 
 def backoff_ms(backoff: tuple[Duration, Duration]) -> tuple[int, int]:

@@ -24,7 +24,7 @@ from millrace._caller import Caller, filled
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
 from millrace._format import FORMAT
 from millrace._results import as_declared, noting_result_type, typed_like
-from millrace._time import Duration, backoff_ms, checked_delta, checked_ms, epoch_ms
+from millrace._time import Duration, as_delay, backoff_ms, checked_delta, checked_ms, epoch_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
 lazy from millrace import api
 lazy from millrace._values import Record
@@ -408,7 +408,7 @@ def request_of(new: NewJob, *, is_old: bool = False) -> api.EnqueueJobRequest:
         request_id=new.request_id,
         lasting_request=None if new.request_id is None else True,
         keep_id=checked_delta("keep_id", job.keep_id),
-        delay=checked_delta("delay", job.delay or None),
+        delay=checked_delta("delay", as_delay(job.delay) or None),
         debounce=checked_delta("debounce", job.debounce or None),
         options=replace(options_of(job), edition=0) if is_old else options_of(job),
         if_exists=None if rule == "keep" else rule,

@@ -36,7 +36,7 @@ from millrace._outbox.table import (
 )
 from millrace._outbox.transaction import TRANSACTION_ID, check_transaction
 from millrace._standard_form import in_standard_form
-from millrace._time import backoff_ms, checked_ms, epoch_ms, optional_ms
+from millrace._time import as_delay, backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, JobOptions, OnExhausted, definition_of, options_of
 lazy from millrace._time import Duration
@@ -120,7 +120,7 @@ class Outbox[R]:
             priority=one.priority,
             backoffFromMs=first,
             backoffToMs=last,
-            delayMs=optional_ms("delay", one.delay),
+            delayMs=optional_ms("delay", as_delay(one.delay)),
             keepMs=optional_ms("keep_id", one.keep_id),
             # In a row, no `onExhausted` means an incident, which is the default in a sequence.
             onExhausted="fail"

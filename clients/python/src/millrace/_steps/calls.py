@@ -13,7 +13,7 @@ from millrace._json import dump_variables
 from millrace._names import names
 from millrace._standard_form import in_standard_form
 from millrace._steps.entries import remaining_ms
-from millrace._time import checked_ms, epoch_ms
+from millrace._time import as_delay, checked_ms, epoch_ms
 from millrace.errors import MillraceError, NonRetryableError
 from millrace.jobs import JobCommands, JobOptions, definition_of, keys_of, options_to_wire
 from millrace.steps import CallOptions
@@ -76,6 +76,7 @@ def _with_options(given: Mapping[str, Any]) -> pb.CallEntry:
     if (end := given["on_exhausted"]) not in {"fail", "incident"}:
         raise ValueError(f"Expected 'fail' or 'incident' as on_exhausted, but got {end!r}")
     call = pb.CallEntry(queue=given.get("queue"), fail_when_exhausted=end == "fail")
+    as_delay(given.get("delay"))
     for name in given.keys() & {"delay", "timeout"}:
         setattr(call, f"{name}_ms", remaining_ms(name, given[name]))
     for name in given.keys() & {"keep_completed", "keep_failed"}:

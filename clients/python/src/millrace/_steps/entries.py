@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables, load_variables
 from millrace._steps.names import NAME_MAX, receive_name
-from millrace._time import Duration, checked_ms, epoch_ms, milliseconds, seconds
+from millrace._time import Duration, as_delay, checked_ms, epoch_ms, milliseconds, seconds
 from millrace._worker.failures import asked_backoff, deciding
 from millrace._worker.outcome import _shortened, text_of
 from millrace.errors import BpmnError, RetryableError, StepFailedError
@@ -22,7 +22,7 @@ def sleep_of(time: Duration | datetime) -> pb.NewEntry:
     """Make a sleep for a duration, or until a time."""
     if isinstance(time, datetime):
         return pb.NewEntry(sleep=pb.SleepEntry(until_ms=max(0, epoch_ms("the end", time))))
-    return pb.NewEntry(sleep=pb.SleepEntry(duration_ms=remaining_ms("the time", time)))
+    return pb.NewEntry(sleep=pb.SleepEntry(duration_ms=remaining_ms("the time", as_delay(time))))
 
 
 def remaining_ms(name: str, time: Duration) -> int:

@@ -250,7 +250,8 @@ class JobStream:
     async def _write(self) -> None:
         write = self._call.write
         try:
-            while not (self._is_ending and not self._outcomes and not self._sent):
+            # The broker gives back the jobs that are not acknowledged when this side closes.
+            while not self._is_ending or self._outcomes or self._sent or self._acknowledgements:
                 await self._wake.wait()
                 self._wake.clear()
                 for request in self._next_requests():
@@ -266,7 +267,9 @@ class JobStream:
     def _next_requests(self) -> list[pb.WorkRequest]:
         """Collect everything that waits to be sent."""
         requests: list[pb.WorkRequest] = []
-        if self._acknowledgements and asyncio.get_running_loop().time() >= self._acknowledge_at:
+        if self._acknowledgements and (
+            self._is_ending or asyncio.get_running_loop().time() >= self._acknowledge_at
+        ):
             for number, sequence in self._acknowledgements.items():
                 acknowledgement = pb.DeliveryAck(subscription=number, sequence=sequence)
                 requests.append(pb.WorkRequest(delivery_ack=acknowledgement))
