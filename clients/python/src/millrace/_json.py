@@ -206,10 +206,14 @@ _OF_BROKER = (
     INTERRUPTED_HEADER,
     CHECKPOINT_HEADER,
 )
+_ID_FIRST = f'{{"{JOB_ID_HEADER}":"'
 
 
 def load_headers(text: str) -> dict[str, Any]:
     """Read the headers of a job without those of the broker. Raise MALFORMED_ANSWER."""
+    # The job's id comes first, and would make each text differ.
+    if text.startswith(_ID_FIRST):
+        text = "{" + text[text.find('"', len(_ID_FIRST)) + 1 :].removeprefix(",")
     shared = _shared_headers(text) if len(text) <= _SHARED_LENGTH_MAX else None
     return _own_headers(text) if shared is None else shared.copy()
 
