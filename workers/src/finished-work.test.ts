@@ -29,6 +29,9 @@ const hang = (): Promise<never> => new Promise(() => {});
 const fail = (): never => {
   throw new Error('down');
 };
+const thrown = (error: unknown): never => {
+  throw error;
+};
 const schemaOf = (validate: () => unknown) => ({ '~standard': { version: 1, vendor: 'test', validate } });
 const withStore = (store: Partial<sdk.CompletionStore>) => ({ use: [sdk.idempotency({ store: { get() {}, set() {}, ...store } })] });
 
@@ -85,6 +88,15 @@ describe('after the handler has succeeded', () => {
     gateway.add('pay');
     await timing.advance(120_000);
     expect([payments, commands(), codes()]).toMatchObject([1, [command], ['worker-result-not-stored']]);
+  });
+
+  test.each([false, true])('a store of the codec that outlasts the timeout raises an incident; in a step: %s', async (isInStep) => {
+    const { timing, gateway, start, commands } = setUp({ codec: codecOf(hang) });
+    const pay = () => ({ paid: true });
+    start({ timeout: '1s' }, (ctx) => (isInStep ? ctx.step('pay', pay) : pay()));
+    gateway.add('pay');
+    await timing.advance(30_000);
+    expect(commands()).toMatchObject([INCIDENT]);
   });
 
   test.each([[[{ status: 'fulfilled' }]], [{ rowCount: 2 }], [new Map([['other', {}]])]])(
@@ -155,7 +167,7 @@ describe.each([false, true])('in a step: %s', (isInStep) => {
   revoked.revoke();
   const backoffs = ['5', Number.NaN, -1, 1.8e12, {}];
 
-  test.each([
+  test.each<readonly [string, () => object]>([
     ...backoffs.map(
       (backoff) => [`the backoff ${JSON.stringify(backoff)}`, () => new sdk.Retryable('busy', { backoff } as never)] as const,
     ),
@@ -166,7 +178,7 @@ describe.each([false, true])('in a step: %s', (isInStep) => {
   ])('an error with %s is retried as usual', async (name, errorOf) => {
     const { timing, gateway, start, commands, codes } = setUp();
     let tries = 0;
-    const ask = async () => (tries++ === 0 ? Promise.reject(errorOf() as Error) : { paid: true });
+    const ask = async () => (tries++ === 0 ? thrown(errorOf()) : { paid: true });
     start({}, (ctx) => (isInStep ? ctx.step('ask', ask) : ask()));
     gateway.add('pay');
     await timing.advance(15_000);

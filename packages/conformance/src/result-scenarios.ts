@@ -35,8 +35,10 @@ const badBackoff: Scenario = {
     const { keys, faults } = await amongOthers(harness, [INSTRUCTIONS.badBackoff(false)]);
     const [key = ''] = keys;
     if (isUnknown(harness, key)) return UNKNOWN;
+    const { gateway } = harness;
+    if (!gateway.journalOf) return { faults, figures: 'no journal to read', notApplicable: faults.length === 0 };
     const inStep = add(harness, INSTRUCTIONS.badBackoff(true));
-    const hasEntry = () => (harness.gateway.journalOf?.(BigInt(inStep)).settled.length ?? 0) > 0;
+    const hasEntry = () => (gateway.journalOf?.(BigInt(inStep)).settled.length ?? 0) > 0;
     const isNoted = await harness.waitUntil(() => hasEntry() || callFor(harness, 'FailJob', inStep) !== undefined, WORK_MAX_MS);
     // The worker reads the backoff when the entry is written.
     const later = await amongOthers(harness, []);

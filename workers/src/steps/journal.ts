@@ -72,6 +72,10 @@ export interface JournalParts {
   };
 }
 
+export function unstoredStepText(problem: string): string {
+  return `A step has succeeded, but its result could not be stored: ${problem}. Retrying the job runs the step again`;
+}
+
 /** Whether a job has come with a journal. */
 export function hasJournal(headersJson: string): boolean {
   return headersJson.includes(JOURNAL_HEADER);
@@ -113,6 +117,8 @@ export class Journal {
   /** The write, or the reading of outcomes, that is under way. It never rejects. */
   writing: Promise<void> | undefined;
   #reading: Promise<void> | undefined;
+  /** The codec has yet to store the result of a step. */
+  isStoringResult = false;
   /** Why no step can be written; the job gets an incident. */
   refusal: Error | undefined;
   /** A run has given the job back, because a replay would go another way than it has. */
@@ -303,12 +309,16 @@ export class Journal {
       whenStopped: lease.whenLost.bind(lease),
       warn: (message: string, fields?: object) => log.warn(message, { ...fields, type: job.type, jobKey: job.key }),
     };
+    this.isStoringResult = true;
     try {
       return await storeResult(() => (this.isClosed ? undefined : encodeEntries(entries, codec)), retries);
     } catch (error) {
       const failure = codecFailure(codec, error);
-      const message = `A step has succeeded, but its result could not be stored: ${failure.message}. Retrying the job runs the step again`;
-      return void (this.refusal ??= NonRetryable.is(failure) ? failure : new NonRetryable(message, { cause: error }));
+      return void (this.refusal ??= NonRetryable.is(failure)
+        ? failure
+        : new NonRetryable(unstoredStepText(failure.message), { cause: error }));
+    } finally {
+      this.isStoringResult = false;
     }
   }
 

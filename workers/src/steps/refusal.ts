@@ -3,7 +3,7 @@ import type { AttemptScope } from '../execution/attempt.ts';
 import { messageOf, NonRetryable } from '../job/errors.ts';
 import { concealed } from '../job/job-codec.ts';
 import { asDeparture, type FailOutcome, type Outcome, outcome, parkedOutcome } from '../job/outcome.ts';
-import type { Journal } from './journal.ts';
+import { type Journal, unstoredStepText } from './journal.ts';
 
 /** An incident, which undoes nothing. */
 export function refusalOf(label: string, error: unknown): FailOutcome {
@@ -26,6 +26,8 @@ export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMar
 
 /** How a delivery ends. `refusal` is that of a checkpoint, which takes the place of what the handler has decided. */
 export function finalOutcome(own: Outcome, refusal: Outcome | undefined, journal: Journal | undefined): Outcome {
+  // Only the timeout ends an attempt during that write.
+  if (own.kind === 'fail' && journal?.isStoringResult) return asDeparture({ ...own, retries: 0, message: unstoredStepText(own.message) });
   return own.kind === 'later' || own.kind === 'giveBack' ? own : guardingUndo(refusal ?? own, journal);
 }
 
