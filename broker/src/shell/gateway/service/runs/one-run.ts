@@ -267,8 +267,7 @@ export async function reach(
     if (unfreed !== undefined) return unfreed;
     if (answer.run !== undefined) return { open: answer.run, whole };
     const behind = await behindEnd(target, history, new FailedRuns(context, operation, requester));
-    const isMissed = typeof behind !== 'bigint' && !isProblem(behind) && (intent === 'CANCEL' || !(behind.ended ?? behind.kept));
-    const next = (target.id && isMissed ? await keyInAnySequence(target, history) : undefined) ?? behind;
+    const next = (target.id && isMissed(behind, intent) ? await keyInAnySequence(target, history) : undefined) ?? behind;
     if (typeof next !== 'bigint') return next;
     if (next === target.processInstanceKey)
       return refuse(status.UNAVAILABLE, `run ${next} is just ending: repeat the call`, { name: 'NOT_WRITTEN' });
@@ -278,6 +277,11 @@ export async function reach(
     status.FAILED_PRECONDITION,
     `Expected a run with at most ${KEYS_MAX} later keys, but it has more: use the key of its last retry`,
   );
+}
+
+/** Whether a call has found nothing to act on. A run that has ended is nothing to cancel. */
+function isMissed(found: Reached | bigint | Refusal, intent: keyof typeof OPERATIONS): boolean {
+  return typeof found !== 'bigint' && !isProblem(found) && (intent === 'CANCEL' || (found.ended ?? found.kept) === undefined);
 }
 
 /** A command takes only the cluster's rules along, and those of a proxy may be narrower. */
