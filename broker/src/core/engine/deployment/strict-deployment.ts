@@ -1,9 +1,10 @@
 /** The check that Millrace's own clients ask for at a deployment, and Zeebe's do not. */
-import { problemText } from '../model/problem.ts';
-import { resourceKind } from '../model/resource.ts';
-import { readXml } from '../model/xml/xml-reader.ts';
-import { isProblem } from '../protocol/problem.ts';
-import { tableWarnings } from './table-warnings.ts';
+
+import { tableWarnings } from '../../dmn/table-warnings.ts';
+import { problemText } from '../../model/problem.ts';
+import { resourceKind } from '../../model/resource.ts';
+import { readXml } from '../../model/xml/xml-reader.ts';
+import { isProblem } from '../../protocol/problem.ts';
 
 /** Names the evident mistakes in the decision tables of some files. Files that cannot be read are left to the deployment itself. */
 export function evidentMistakes(files: readonly { readonly name: string; readonly content: Uint8Array }[]): string | undefined {
