@@ -273,7 +273,7 @@ const writing: readonly CommandTool[] = [
       timeZone: text('IANA zone of cron; default UTC'),
       every: text('An interval, such as 15m'),
       variables,
-      overlap: { type: 'string', enum: ['skip', 'allow', 'queue', 'replace'] },
+      overlap: { type: 'string', enum: ['auto', 'skip', 'allow', 'queue', 'replace'] },
       missed: { type: 'string', enum: ['once', 'skip', 'all'] },
       jitter: text('Start each run up to so much later, such as 5m'),
       startAt: text('No run before this time or date'),
