@@ -32,6 +32,7 @@ import { endStepBackoffs } from '../lifecycle/step-backoff.ts';
 import { endUndoneRun } from '../lifecycle/undo.ts';
 import { replaceLocal, visibleVariables } from '../lifecycle/variables.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
+import { refuseUnsealing } from '../sealed-variables.ts';
 import type { Entry } from '../state/journals.ts';
 
 type Command = RecordOf<'RUN'>;
@@ -246,6 +247,8 @@ function changeInput(p: Processing, run: OpenRun, input: string): Rejection | un
       `Expected a delayed, retrying, failed or ended run for a new input, but it is ${state}: wait, or cancel it first`,
     );
   const { key } = run.instance;
+  const unsealing = refuseUnsealing(p, [key], input);
+  if (unsealing !== undefined) return unsealing;
   const before = p.state.sizes.of(key).bytes;
   setInput(p, run, input);
   const tooLarge = p.state.sizes.of(key).bytes > before ? bytesProblem(p, key, 0) : undefined;

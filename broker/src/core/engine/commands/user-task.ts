@@ -12,6 +12,7 @@ import { canTrigger } from '../lifecycle/trigger.ts';
 import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
 import { beginTransition, changeUserTask, continueUserTask, denyTransition } from '../lifecycle/user-tasks.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { refuseUnsealing } from '../sealed-variables.ts';
 
 type Command = RecordOf<'USER_TASK'>;
 type TaskValue = Value<'USER_TASK'>;
@@ -67,6 +68,8 @@ function complete(p: Processing, command: Command): Rejection | undefined {
   const open = ownTask(p, command, 'complete');
   if (isProblem(open)) return open;
   const { variables, action } = command.value;
+  const unsealing = refuseUnsealing(p, [open.value.elementInstanceKey], variables);
+  if (unsealing !== undefined) return unsealing;
   beginTransition(open.context, 'COMPLETING', { ...open.value, variables, action: action === '' ? 'complete' : action });
   return undefined;
 }

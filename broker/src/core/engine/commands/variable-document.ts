@@ -4,8 +4,9 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { contextOf } from '../lifecycle/element-context.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { updateVariables } from '../lifecycle/user-tasks.ts';
-import { setDocument } from '../lifecycle/variables.ts';
+import { nestedScopes, setDocument } from '../lifecycle/variables.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { refuseUnsealing } from '../sealed-variables.ts';
 
 export const variableDocumentCommands: Processors<'VARIABLE_DOCUMENT'> = { UPDATE: updateDocument };
 
@@ -19,6 +20,8 @@ function updateDocument(p: Processing, command: RecordOf<'VARIABLE_DOCUMENT'>): 
       `Expected to update variables for element with key '${wireKey(p.config.partition, scopeKey)}', but no such element was found`,
     );
   }
+  const unsealing = refuseUnsealing(p, command.value.replacesNested ? nestedScopes(p, scopeKey) : [scopeKey], command.value.variables);
+  if (unsealing !== undefined) return unsealing;
   const before = p.state.sizes.of(scope.processInstanceKey).bytes;
   const context = scope.userTaskKey < 0 ? undefined : contextOf(p, scopeKey);
   if (context !== undefined && updateVariables(context, command.value)) return undefined;

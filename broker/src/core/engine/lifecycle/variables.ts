@@ -134,9 +134,15 @@ export function setDocument(p: Processing, owner: Owner, document: Value<'VARIAB
   else mergeVariables(p, owner, scopeKey, variables);
 }
 
-function replaceNested(p: Processing, owner: Owner, rootKey: number, document: string): void {
+/** A scope, and all active ones in it. */
+export function nestedScopes(p: Processing, rootKey: number): readonly number[] {
   const scopes = [rootKey];
   for (const key of scopes) for (const child of p.state.elements.children(key)) scopes.push(child);
+  return scopes;
+}
+
+function replaceNested(p: Processing, owner: Owner, rootKey: number, document: string): void {
+  const scopes = nestedScopes(p, rootKey);
   for (const { name, value } of documentMembers(document)) {
     const having = scopes.filter((key) => p.state.variables.get(key, name) !== undefined);
     for (const key of having.length > 0 ? having : [rootKey]) setVariable(p, owner, key, name, value);

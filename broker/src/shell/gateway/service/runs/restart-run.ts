@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { EnqueueJobRequest, EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
+import { unsealingProblem } from '../../../../core/engine/sealed-variables.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';
 import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
@@ -94,6 +95,8 @@ interface Source extends Pick<RunToRestart, 'journal' | 'checkpoint' | 'jobId'> 
 /** Calls for one run share a request id, so they start one run even if they overlap or are cut short. */
 async function start(source: Source, change: Change, context: ServiceContext, requester: Requester): Promise<EnqueueJobResponse | Refusal> {
   const { key, run, options, journal, checkpoint, jobId } = source;
+  const unsealing = change.input === undefined ? undefined : unsealingProblem(run.input, change.input);
+  if (unsealing !== undefined) return { ...refuse(status.INVALID_ARGUMENT, unsealing), isUnwritten: true };
   const { type, tenantId } = run;
   const { id, sequence } = namesOfRetry(run.businessId, run.input);
   const job = {
