@@ -18,7 +18,7 @@ export interface ArchiveSettings {
   /** The moments of the bases of so long a time can be restored, in milliseconds. */
   readonly keepBasesMs: number;
   /** Log that a replica keeps while the store is down or slow. Beyond that, and on a full disk, the archive gets a gap. Undefined: all of it. */
-  readonly backlogBytesMax: number | undefined;
+  readonly backlogBytesMax?: number | undefined;
 }
 
 /** The same for all partitions of a broker. */

@@ -1,7 +1,9 @@
 /** Tests the archiver on simulated replicas, while the store and the leaders fail. */
+
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { packEntries } from '../../../partition/log/batch.ts';
+import type { LogHolds } from '../../../partition/replica/log-holds.ts';
 import { isRecord } from '../../../partition/replica/raft/raft-entries.ts';
 import { ReplicaGroup } from '../../../partition/replica/testing/replica-group.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
@@ -119,8 +121,8 @@ test('without a bound, the log waits for a store that is down, also on a full di
   await work(2);
   store.fault = () => 'refused';
   await work(44);
-  const { holds, committedLog } = group.running(1);
-  const { log } = committedLog;
+  const holds = group.running(1).holds as LogHolds;
+  const { log } = group.running(1).committedLog;
   expect(holds.releasedPosition(log, true)).toBeLessThan(20);
   expect(holds.explain(log.lastPosition, log)).toContain('kept for the archive');
   store.fault = () => undefined;
