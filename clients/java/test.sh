@@ -17,5 +17,6 @@ if [ "$1" = full ]; then
   conformance "$worker"
   conformance "$worker POLL"
 else
-  quick_conformance "$worker" --scenario attempt-timeout --scenario attempt-duplicate
+  quick_conformance "$worker" --scenario attempt-timeout --scenario attempt-duplicate \
+    --scenario 'result-*' --scenario error-bad-backoff --scenario drain-warning --scenario gateway-frozen
 fi

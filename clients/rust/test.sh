@@ -14,6 +14,6 @@ if [ "$1" = full ]; then
   conformance "$worker"
   conformance "$worker poll"
 else
-  quick_conformance "$worker"
+  quick_conformance "$worker" --scenario 'result-*' --scenario error-bad-backoff --scenario drain-warning --scenario gateway-frozen
   conformance "$worker poll" --scenario attempt-checkpoint
 fi
