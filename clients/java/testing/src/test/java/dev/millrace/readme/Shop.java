@@ -12,7 +12,7 @@ import java.nio.file.Path;
 public class Shop {
   record Order(double total) {}
 
-  record Receipt(double charged) {}
+  record Receipt(Double charged) {}
 
   static Receipt chargeCard(Job job, Order order) {
     if (order.total() > 1000) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class WorkerTest {
   record Order(double total) {}
 
-  record Receipt(double charged) {}
+  record Receipt(Double charged) {}
 
   @RegisterExtension static final MillraceBroker broker = MillraceBroker.start();
 
@@ -60,9 +60,9 @@ class WorkerTest {
             .source(source)
             .handle("charge-card", Order.class, WorkerTest::chargeCard)
             .start();
-    assertEquals(new Receipt(12), order(12));
+    assertEquals(new Receipt(12.0), order(12));
     // The error event of the diagram ends the process without a receipt.
-    assertEquals(new Receipt(0), order(2000));
+    assertEquals(new Receipt(null), order(2000));
     assertEquals(List.of(), worker.drain());
     var settled = worker.metrics().types().get("charge-card").settled();
     assertEquals(1, settled.get("completed"));
@@ -87,7 +87,7 @@ class WorkerTest {
       for (var total = 1; total <= 2; total++) {
         broker.client().createInstance(NewInstance.of("order").variables(new Order(total)));
       }
-      assertEquals(new Receipt(12), order(12));
+      assertEquals(new Receipt(12.0), order(12));
       Conditions.until(
           () -> worker.metrics().types().get("charge-card").settled().get("failed") == 2);
       var settled = worker.metrics().types().get("charge-card").settled();
@@ -103,9 +103,9 @@ class WorkerTest {
             .lease(Duration.ofSeconds(3))
             .handle("charge-card", Order.class, WorkerTest::chargeCard)
             .start()) {
-      assertEquals(new Receipt(12), order(12));
+      assertEquals(new Receipt(12.0), order(12));
       broker.restart();
-      assertEquals(new Receipt(13), order(13));
+      assertEquals(new Receipt(13.0), order(13));
       assertTrue(worker.metrics().types().get("charge-card").received() >= 2);
     }
   }
@@ -119,7 +119,7 @@ class WorkerTest {
             .intercept(withFee)
             .handle("charge-card", Order.class, WorkerTest::chargeCard)
             .start()) {
-      assertEquals(new Receipt(15), order(12));
+      assertEquals(new Receipt(15.0), order(12));
     }
   }
 
