@@ -21,6 +21,8 @@ export const TICK_MS = 250;
 const SILENT_TICKS_MIN = 4;
 /** A connection ends when nothing has arrived for more than so many ticks: 5 s. */
 const SILENT_TICKS_MAX = 20;
+/** An unanswered request reports so long a silence whatever the election timeout, which may exceed the wait for a receipt: 4 s. */
+const STANDSTILL_TICKS = 16;
 const EMPTY = new Uint8Array(0);
 
 export type PacketHandler = (from: string, payload: Uint8Array) => void;
@@ -181,7 +183,8 @@ export class Link {
   }
 
   #unanswered(isNotSent: boolean, problem: string): RequestProblem {
-    return isNotSent ? { kind: 'notSent', problem } : { kind: 'unknown', problem, ...(this.isSilent && { isSilent: true }) };
+    const isSilent = this.isSilent || this.#silentTicks >= STANDSTILL_TICKS;
+    return isNotSent ? { kind: 'notSent', problem } : { kind: 'unknown', problem, ...(isSilent && { isSilent: true }) };
   }
 
   #problemOfRequest(payload: Uint8Array, { signal, endsInSilence }: RequestOptions): string | undefined {

@@ -9,6 +9,7 @@ import { createSeededRandom, type Random } from '../../platform/random.ts';
 import { createSimNetwork, type SimNetwork } from '../../platform/simulated/sim-network.ts';
 import { createSimPlatform } from '../../platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../platform/simulated/sim-scheduler.ts';
+import { RECEIPT_TIMEOUT_MS } from '../routing/job-server.ts';
 import { type ConnectedPeers, openPeers } from './connected-peers.ts';
 import { decodeFrame, plainFrame } from './frame.ts';
 import { PAYLOAD_BYTES_MAX } from './peers.ts';
@@ -20,12 +21,16 @@ interface OpenOptions {
   readonly mustMatch?: Record<string, string>;
   readonly secret?: string;
   readonly log?: string[];
+  readonly timeoutFactor?: number;
 }
 
-function open(id: string, { platform, host, port = 0, mustMatch = {}, secret, log = [] }: OpenOptions): Promise<ConnectedPeers> {
+function open(
+  id: string,
+  { platform, host, port = 0, mustMatch = {}, secret, log = [], timeoutFactor = 1 }: OpenOptions,
+): Promise<ConnectedPeers> {
   const write = (_facts: object, text: string): void => void log.push(text);
   const logger: Logger = { info: () => undefined, warn: write, error: write };
-  return openPeers({ platform, id, listen: { host, port }, advertiseHost: host, mustMatch, secret, log: logger });
+  return openPeers({ platform, id, listen: { host, port }, advertiseHost: host, mustMatch, secret, log: logger, timeoutFactor });
 }
 
 interface World {
@@ -67,6 +72,24 @@ const bytes = (text: string): Uint8Array => Buffer.from(text);
 const text = (payload: unknown): string => (payload instanceof Uint8Array ? Buffer.from(payload).toString() : JSON.stringify(payload));
 
 describe('two members', () => {
+  it.each([1, 6, 20])(
+    'tell a standstill from a slow answer within the wait for a receipt, at the timeout factor %i',
+    async (timeoutFactor) => {
+      const world = createWorld(1);
+      const [first, second] = [await world.open('1', { timeoutFactor }), await world.open('2', { timeoutFactor })];
+      first.setAddress('2', 'm2:1');
+      second.onRequest('jobs', () => new Promise(() => undefined));
+      const isSilent = async (): Promise<boolean> => {
+        const answer = first.request('2', 'jobs', bytes('x'), { timeoutMs: RECEIPT_TIMEOUT_MS });
+        await world.scheduler.runFor(RECEIPT_TIMEOUT_MS + 100);
+        return 'isSilent' in (await answer);
+      };
+      expect(await isSilent()).toBe(false);
+      world.network.cut('m2', 'm1');
+      expect(await isSilent()).toBe(true);
+    },
+  );
+
   it('use one connection when both connect at the same time, and lose nothing', async () => {
     for (let seed = 1; seed <= 50; seed++) {
       const world = createWorld(seed);
