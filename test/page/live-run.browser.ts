@@ -89,7 +89,7 @@ test('state, progress and output come as events, and output stays text', async (
   expect(operator.errors).toEqual([]);
 });
 
-test('of each step, only the highest execution is shown, and a retried run has its own output', async () => {
+test('discarded output is not shown, and a retried run has its own output', async () => {
   const client = ownClient();
   let [tries, released] = [0, 0];
   serve(

@@ -108,6 +108,7 @@ export class Readers implements Part {
       const request = FollowRunRequest.fromPartial({ ref: { key }, after: events.at(-1)?.cursor ?? '' });
       const failure = await client.read(RunsService.followRun, request, SILENCE_MS_MAX, (response) => response.events.every(take));
       if (failure === undefined) break;
+      if (failure.code === status.OUT_OF_RANGE) throw new Error(`wrong output: a part of that of ${key} is missing`);
       if (!PASSING.has(failure.code)) throw new Error(`refused: following ${key}: ${failure.problem}`);
       client.world.mark('reconnections');
     }

@@ -314,3 +314,28 @@ test('few of many signals are repeated to a silent cluster, and all arrive', () 
   const arrived = fleet.events('SIGNAL', 'BROADCASTED').filter(({ clusterId }) => clusterId === 1);
   expect(arrived.map(({ value }) => Number(value.signalName))).toEqual([...Array(300).keys()]);
 });
+
+const LATE_CATCH = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="n">
+  <process id="late" isExecutable="true">
+    <startEvent id="start"/><sequenceFlow id="a" sourceRef="start" targetRef="pause"/>
+    <intermediateCatchEvent id="pause"><timerEventDefinition><timeDuration>PT1M</timeDuration></timerEventDefinition></intermediateCatchEvent>
+    <sequenceFlow id="b" sourceRef="pause" targetRef="wait"/><receiveTask id="wait" messageRef="paid"/>
+  </process>
+  <message id="paid" name="paid"><extensionElements><zeebe:subscription correlationKey="=orderId"/></extensionElements></message>
+</definitions>`;
+
+test.each([false, true])('an early message waits for the open instances of another cluster only; its own is drained: %s', (isDrained) => {
+  const fleet = fleetOf([1, 1], [LATE_CATCH]);
+  create(fleet, 1, 'open', 'late');
+  fleet.pass(1);
+  for (const correlationKey of ['open', 'younger']) fleet.submit(0, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey, openAt: 0 });
+  fleet.pass(1);
+  create(fleet, 1, 'younger', 'late');
+  if (isDrained) {
+    fleet.change({ 0: 'draining' });
+    for (let round = 0; round < 3; round++, fleet.pass(1)) fleet.submit(0, 'FLEET_DELIVERY', 'MOVE_BUFFER', {});
+    expect([0, 1].map((id) => fleet.engine(id).state.messages.table.size)).toEqual([0, 2]);
+  }
+  fleet.pass(70);
+  expect(fleet.events('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED').map(({ value }) => value.correlationKey)).toEqual(['open']);
+});
