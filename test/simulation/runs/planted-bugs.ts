@@ -138,6 +138,7 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     name: 'cancelAll takes the children before their callers',
     stage: walksTo({ call: 'cancelAll', state: 'sleeping' }),
     breaks: /^caller woken/,
+    seed: 2,
     member: method(RunHistory.prototype, 'search', (sound, search, ...rest) =>
       sound({ ...search, filter: { ...search.filter, parentProcessInstanceKey: undefined } }, ...rest),
     ),
