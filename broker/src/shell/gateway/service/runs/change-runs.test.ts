@@ -1,3 +1,4 @@
+/** A page of a bulk call ends in time, however much its runs cost. */
 import { expect, test } from 'vitest';
 import type { ServiceContext } from '../gateway-context.ts';
 import { changePage } from './change-runs.ts';
