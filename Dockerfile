@@ -19,7 +19,7 @@ USER node
 VOLUME /data
 EXPOSE 26500 26502 8080 9600
 ENV NODE_OPTIONS=--max-semi-space-size=64
-# A single broker writes users with random passwords at its first start: docker exec millrace cat /data/access/admin.password
+# At its first start, a single broker writes users with random passwords and a certificate: docker cp millrace:/data/access .
 # A cluster or a proxy needs the path of an access file here.
 ENV MILLRACE_ACCESS=generated
 # Asks with TLS if the port refuses plain HTTP (--management-tls on). The certificate is not checked: it is not made for 127.0.0.1.

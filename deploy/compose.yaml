@@ -1,6 +1,7 @@
 # Three brokers on one machine, to try a cluster. In a clone: docker compose -f deploy/compose.yaml up
 # Clients connect to 127.0.0.1:26500, 26510 or 26520. The web page and the REST API are on 8080, 8090 and 8100.
 # The users are admin and worker: docker compose -f deploy/compose.yaml exec broker-0 cat /secret/access/admin.password
+# All ports use TLS. Clients must trust: docker compose -f deploy/compose.yaml cp broker-0:/secret/access/ca.pem .
 # With --profile monitoring before `up`, Prometheus and the alerts are on 127.0.0.1:9090.
 # For real use, run each broker on a machine of its own.
 name: millrace
@@ -21,11 +22,12 @@ x-cluster: &cluster
   MILLRACE_CONTACT_POINTS: broker-0:26502,broker-1:26502,broker-2:26502
   MILLRACE_CLUSTER_SECRET_FILE: /secret/cluster
   MILLRACE_ACCESS: /secret/access/access.yaml
-  # The ports are published only on 127.0.0.1. Before you change that, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
-  MILLRACE_TLS_PROXY: "on"
+  MILLRACE_TLS_CERTIFICATE: /secret/access/tls.pem
+  MILLRACE_TLS_KEY: /secret/access/tls.key
+  MILLRACE_MANAGEMENT_TLS: "on"
 
 services:
-  # Writes the secret that the brokers share, and users with random passwords, at the first start.
+  # Writes the secret that the brokers share, users with random passwords and a certificate, at the first start.
   secret:
     image: millrace
     build: ..
@@ -36,10 +38,10 @@ services:
       - |
         test -s /data/cluster || node -p 'crypto.randomBytes(32).toString("hex")' > /data/cluster
         chmod go-r /data/cluster
-        node node_modules/@millrace/broker/bin/millrace.js create-access /data/access
+        node node_modules/@millrace/broker/bin/millrace.js create-access /data/access --host broker-0 broker-1 broker-2
         # Prometheus runs as another user.
         chmod go+x /data/access
-        chmod go+r /data/access/metrics.password
+        chmod go+r /data/access/metrics.password /data/access/ca.pem
     volumes: [secret:/data]
   broker-0:
     <<: *broker

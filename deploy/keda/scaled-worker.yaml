@@ -21,7 +21,7 @@ spec:
       metricType: AverageValue
       metadata:
         # KEDA calls from its own namespace, so the name includes that of the brokers.
-        url: http://millrace.default.svc.cluster.local:8080/millrace/v1/job-backlog?type=charge-card
+        url: https://millrace.default.svc.cluster.local:8080/millrace/v1/job-backlog?type=charge-card
         valueLocation: backlog
         # Jobs that one pod runs at once.
         targetValue: "32"

@@ -1,10 +1,11 @@
 # A cluster of three brokers for Kubernetes 1.32 or newer. Set your image, make the secrets, and apply:
-#   millrace create-access access      # users with random passwords, in the new folder `access`
+#   millrace create-access access --host millrace millrace.NAMESPACE.svc.cluster.local    # passwords and a certificate, in `access`
 #   kubectl create secret generic millrace-access --from-file=access --from-literal=metrics.username=metrics
 #   kubectl create secret generic millrace-cluster --from-literal=secret=$(openssl rand -hex 32)
 #   kubectl create secret generic millrace-archive --from-literal=MILLRACE_ARCHIVE=s3://BUCKET/millrace --from-literal=AWS_REGION=REGION
 #   kubectl apply -f deploy/kubernetes/millrace.yaml
-# Clients connect to millrace:26500. The web page and the REST API are on millrace:8080; from your machine:
+# Clients connect to millrace:26500 with TLS, and trust access/ca.pem.
+# The web page and the REST API are on millrace:8080; from your machine:
 #   kubectl port-forward service/millrace 8080 26500
 # Sign in as admin, with access/admin.password. docs/guide/cluster.md says how workers get in, and how to choose the numbers.
 apiVersion: v1
@@ -114,8 +115,9 @@ spec:
             - { name: MILLRACE_PARTITIONS, value: "3" }
             - { name: MILLRACE_CLUSTER_SECRET_FILE, value: /etc/millrace/secret }
             - { name: MILLRACE_ACCESS, value: /secret/access/access.yaml }
-            # Your ingress or service mesh ends TLS. Without one, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
-            - { name: MILLRACE_TLS_PROXY, value: "on" }
+            - { name: MILLRACE_TLS_CERTIFICATE, value: /secret/access/tls.pem }
+            - { name: MILLRACE_TLS_KEY, value: /secret/access/tls.key }
+            - { name: MILLRACE_MANAGEMENT_TLS, value: "on" }
             - name: MILLRACE_CONTACT_POINTS
               value: millrace-0.millrace-brokers:26502,millrace-1.millrace-brokers:26502,millrace-2.millrace-brokers:26502
           # The archive, without which there is no backup. Add AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY unless the service
@@ -128,19 +130,18 @@ spec:
             - { name: internal, containerPort: 26502 }
             - { name: management, containerPort: 9600 }
           # A start reads the log again: minutes, if there is much of it.
-          # With MILLRACE_MANAGEMENT_TLS=on, add `scheme: HTTPS` to the three probes.
           startupProbe:
-            httpGet: { path: /health/startup, port: management }
+            httpGet: { path: /health/startup, port: management, scheme: HTTPS }
             periodSeconds: 5
             failureThreshold: 120
           livenessProbe:
-            httpGet: { path: /health/live, port: management }
+            httpGet: { path: /health/live, port: management, scheme: HTTPS }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           # A broker whose disk is nearly full stays in the Service: workers must reach it, because they free the disk.
           readinessProbe:
-            httpGet: { path: "/health/ready?lowDisk=ok", port: management }
+            httpGet: { path: "/health/ready?lowDisk=ok", port: management, scheme: HTTPS }
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:

@@ -14,6 +14,11 @@ spec:
   podMetricsEndpoints:
     - port: management
       interval: 15s
+      scheme: https
+      tlsConfig:
+        serverName: millrace
+        ca:
+          secret: { name: millrace-access, key: ca.pem }
       basicAuth:
         username: { name: millrace-access, key: metrics.username }
         password: { name: millrace-access, key: metrics.password }

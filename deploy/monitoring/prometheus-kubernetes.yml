@@ -6,8 +6,11 @@ global:
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: millrace
-    # Mount this key of the secret millrace-access in the pod of Prometheus.
+    # Mount this key and ca.pem of the secret millrace-access in the pod of Prometheus.
     basic_auth: { username: metrics, password_file: /secret/access/metrics.password }
+    scheme: https
+    # Pods are scraped by their addresses, which the certificate does not have.
+    tls_config: { ca_file: /secret/access/ca.pem, server_name: millrace }
     kubernetes_sd_configs:
       - role: pod
         selectors:

@@ -8,6 +8,7 @@ scrape_configs:
   - job_name: millrace
     # A user of the access file who may read. Without it, the metrics that name processes and job types are missing.
     basic_auth: { username: metrics, password_file: /secret/access/metrics.password }
-    # With --management-tls on: scheme: https, and tls_config: { ca_file: authority.pem }
+    scheme: https
+    tls_config: { ca_file: /secret/access/ca.pem }
     static_configs:
       - targets: [broker-0:9600, broker-1:9600, broker-2:9600]

@@ -3,6 +3,7 @@
 #   docker compose -f deploy/two-sites/compose.yaml kill west proxy-west      # loses a site; `start` brings it back
 # Clients connect to 127.0.0.1:26500 (east) or 26510 (west). The web page and the REST API are on 8080 and 8090.
 # The users are admin and worker: docker compose -f deploy/two-sites/compose.yaml exec east cat /secret/access/admin.password
+# All ports use TLS. Clients must trust: docker compose -f deploy/two-sites/compose.yaml cp east:/secret/access/ca.pem .
 # With --profile monitoring before `up`, Prometheus and the alerts are on 127.0.0.1:9090. See docs/guide/many-clusters.md.
 name: millrace-two-sites
 
@@ -22,8 +23,10 @@ x-proxy: &proxy
 
 x-access: &access
   MILLRACE_ACCESS: /secret/access/access.yaml
-  # The ports are published only on 127.0.0.1. Before you change that, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
-  MILLRACE_TLS_PROXY: "on"
+  MILLRACE_TLS_CERTIFICATE: /secret/access/tls.pem
+  MILLRACE_TLS_KEY: /secret/access/tls.key
+  MILLRACE_MANAGEMENT_TLS: "on"
+  MILLRACE_FLEET_TLS_CA: /secret/access/ca.pem
   MILLRACE_FLEET_CREDENTIALS_FILE: /secret/access/fleet.credentials
 
 x-fleet: &fleet
@@ -31,7 +34,7 @@ x-fleet: &fleet
   MILLRACE_CLUSTERS: east=east:26500,west=west:26500
 
 services:
-  # Writes users with random passwords, at the first start.
+  # Writes users with random passwords and a certificate, at the first start.
   secret:
     image: millrace
     build: ../..
@@ -40,10 +43,10 @@ services:
       - sh
       - -ec
       - |
-        node node_modules/@millrace/broker/bin/millrace.js create-access /data/access
+        node node_modules/@millrace/broker/bin/millrace.js create-access /data/access --host east west proxy-east proxy-west
         # Prometheus runs as another user.
         chmod go+x /data/access
-        chmod go+r /data/access/metrics.password
+        chmod go+r /data/access/metrics.password /data/access/ca.pem
     volumes: [secret:/data]
   east:
     <<: *server

@@ -1,8 +1,11 @@
 /** The commands and environments of the image and of deploy/, run as plain processes: strangers stay out, and the users get in. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
@@ -47,7 +50,7 @@ const mounted = (text: string): string => text.replace(/^\/(secret|etc\/millrace
 
 async function startContainer(name: string, environment: Environment, command = image.command, ...flags: string[]): Promise<BrokerProcess> {
   const file = join(root, `${name}.env`);
-  const variables = Object.entries<string>({ ...image.environment, ...environment });
+  const variables = Object.entries<string>({ ...image.environment, MILLRACE_ALLOWED_HOSTS: HOST, ...environment });
   writeFileSync(file, variables.map(([key, value]) => `${key}=${mounted(value)}\n`).join(''));
   const words = command.map((word) => ({ '0.0.0.0': HOST, '/data': join(root, name) })[word] ?? word);
   const server = await startServer([...words, '--rest-port', '0', ...flags], [`--env-file=${file}`], undefined, SLOW.timeout);
@@ -67,7 +70,8 @@ async function startCluster(environments: readonly Environment[]): Promise<reado
 function compose(path: string): (name: string) => Service {
   const { services } = parse(read(path), { merge: true }) as { readonly services: Readonly<Record<string, Service>> };
   symlinkSync(pathOf('node_modules'), join(root, 'node_modules'));
-  const [program = '', ...words] = services['secret']?.entrypoint.map((word) => word.replaceAll('/data/', `${root}/secret/`)) ?? [];
+  const [program = '', ...words] =
+    services['secret']?.entrypoint.map((word) => word.replaceAll('/data/', `${root}/secret/`).replace('--host', `--host ${HOST}`)) ?? [];
   // Each `up` runs it.
   for (let run = 0; run < 2; run++) execFileSync(program, words, { cwd: root });
   return (name) => services[name] as Service;
@@ -76,17 +80,32 @@ function compose(path: string): (name: string) => Service {
 const passwordOf = (folder: string, user: string): string => readFileSync(join(root, folder, 'access', `${user}.password`), 'utf8');
 const basic = (user: string, password: string) => ({ authorization: `Basic ${btoa(`${user}:${password}`)}` });
 
+/** Asks with TLS, and checks the certificate against the authority in a file. */
+async function ask(
+  url: string,
+  authority: string,
+  headers = {},
+  servername?: string,
+): Promise<{ status: number | undefined; body: string }> {
+  const options = { headers, ca: readFileSync(authority), ...(servername !== undefined && { servername }) };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => get(`https://${url}`, options, resolve).on('error', reject));
+  return { status: response.statusCode, body: await textOf(response) };
+}
+
+const authorityIn = (folder: string): string => join(root, folder, 'access/ca.pem');
+
 /** `folder` has the folder `access`. */
 async function expectClosed({ gateway: address, rest, management }: BrokerProcess, folder: string): Promise<void> {
-  const status = async (url: string, headers = {}): Promise<number> => (await fetch(`http://${url}`, { headers })).status;
+  const status = async (url: string, headers = {}): Promise<unknown> => (await ask(url, authorityIn(folder), headers)).status;
   await expect.poll(() => status(`${management}/health/ready`), { timeout: 60_000 }).toBe(200);
-  await using stranger = createClient({ address, env: {} });
+  const tls = { MILLRACE_TLS_CA: authorityIn(folder) };
+  await using stranger = createClient({ address, env: tls });
   await expect(stranger.topology()).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
   expect([await status(`${rest}/v2/topology`), await status(`${management}/records`)]).toEqual([401, 401]);
   expect(await status(`${rest}/`, basic('admin', passwordOf(folder, 'admin')))).toBe(200);
   expect(await status(`${management}/records`, basic('worker', passwordOf(folder, 'worker')))).toBe(403);
 
-  const env = { MILLRACE_AUTH: 'basic', MILLRACE_BASIC_USERNAME: 'worker', MILLRACE_BASIC_PASSWORD: passwordOf(folder, 'worker') };
+  const env = { ...tls, MILLRACE_AUTH: 'basic', MILLRACE_BASIC_USERNAME: 'worker', MILLRACE_BASIC_PASSWORD: passwordOf(folder, 'worker') };
   await using client = createClient({ address, env });
   const running = worker({ address, connect: { env }, log: silentLogger })
     .task('greet-customer', () => ({ greeting: 'Hello' }))
@@ -94,8 +113,7 @@ async function expectClosed({ gateway: address, rest, management }: BrokerProces
   try {
     const { key } = await client.enqueue('greet-customer', {});
     expect(await client.result(key)).toEqual({ greeting: 'Hello' });
-    const scrape = async (headers = {}): Promise<string> => await (await fetch(`http://${management}/metrics`, { headers })).text();
-    expect(await scrape()).not.toContain('greet-customer');
+    expect((await ask(`${management}/metrics`, authorityIn(folder))).body).not.toContain('greet-customer');
     expect(await status(`${management}/metrics`, basic('metrics', passwordOf(folder, 'metrics')))).toBe(200);
   } finally {
     await running.drain();
@@ -104,24 +122,35 @@ async function expectClosed({ gateway: address, rest, management }: BrokerProces
 
 /** Scrapes as a shipped configuration says. */
 async function scrapeWith(file: string, { management }: BrokerProcess): Promise<string> {
-  type Job = { readonly basic_auth: { readonly username: string; readonly password_file: string } };
-  const texts = (parse(read(`deploy/monitoring/${file}`)).scrape_configs as readonly Job[]).map(async ({ basic_auth: auth }) => {
+  type Job = {
+    scheme: string;
+    basic_auth: { username: string; password_file: string };
+    tls_config: { ca_file: string; server_name?: string };
+  };
+  const jobs = parse(read(`deploy/monitoring/${file}`)).scrape_configs as readonly Job[];
+  const texts = jobs.map(async ({ scheme, basic_auth: auth, tls_config: tls }) => {
     const headers = basic(auth.username, readFileSync(mounted(auth.password_file), 'utf8'));
-    const response = await fetch(`http://${management}/metrics`, { headers });
-    expect(response.status).toBe(200);
-    return await response.text();
+    const { status, body } = await ask(`${management}/metrics`, mounted(tls.ca_file), headers, tls.server_name);
+    expect([scheme, status]).toEqual(['https', 200]);
+    return body;
   });
   return (await Promise.all(texts)).join('\n');
 }
 
-test('the image makes private passwords once, also for several processes', SLOW, async () => {
-  const first = await startContainer('data', {});
+test('the image makes private passwords and an authority once, also for several processes', SLOW, async () => {
+  const first = await startContainer('data', { MILLRACE_MANAGEMENT_TLS: 'on' });
   await expectClosed(first, 'data');
   const password = passwordOf('data', 'admin');
-  expect(['', 'admin.password'].map((name) => statSync(join(root, 'data/access', name)).mode & 0o077)).toEqual([0, 0]);
+  expect(['', 'admin.password', 'ca.key'].map((name) => statSync(join(root, 'data/access', name)).mode & 0o077)).toEqual([0, 0, 0]);
+  const authority = readFileSync(authorityIn('data'), 'utf8');
   await first.stop();
-  const second = await startContainer('data', { MILLRACE_PROCESSES: '2' });
-  expect(passwordOf('data', 'admin')).toBe(password);
+  const second = await startContainer('data', {
+    MILLRACE_PROCESSES: '2',
+    MILLRACE_MANAGEMENT_TLS: 'on',
+    MILLRACE_ALLOWED_HOSTS: `${HOST},jobs.test`,
+  });
+  expect([passwordOf('data', 'admin'), readFileSync(authorityIn('data'), 'utf8')]).toEqual([password, authority]);
+  expect(await ask(`${second.management}/health/live`, authorityIn('data'), {}, 'jobs.test')).toMatchObject({ status: 200 });
   await expectClosed(second, 'data');
   await second.stop();
 });
@@ -148,12 +177,12 @@ test('the two sites of Compose', SLOW, async () => {
   const { environment, command } = service('proxy-east');
   const proxy = await startContainer('proxy', { ...environment, MILLRACE_CLUSTERS: `east=${east.gateway},west=${west.gateway}` }, command);
   await expectClosed(proxy, 'secret');
-  expect((await fetch(`http://${west.management}/records`)).status).toBe(401);
+  expect((await ask(`${west.management}/records`, authorityIn('secret'))).status).toBe(401);
   expect(await scrapeWith('prometheus-two-sites.yml', proxy)).toContain('millrace_proxy_');
 });
 
 test('the cluster of Kubernetes', SLOW, async () => {
-  execFileSync(process.execPath, [OWN_PROGRAM, 'create-access', join(root, 'secret/access')]);
+  execFileSync(process.execPath, [OWN_PROGRAM, 'create-access', join(root, 'secret/access'), '--host', 'millrace', HOST]);
   writeFileSync(join(root, 'secret/secret'), 'c'.repeat(64));
   const { spec } = parseAllDocuments(read('deploy/kubernetes/millrace.yaml')).at(-1)?.toJS() ?? {};
   const [{ env, volumeMounts }] = spec.template.spec.containers as [{ env: { name: string; value?: string }[]; volumeMounts: unknown }];

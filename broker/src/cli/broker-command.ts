@@ -1,5 +1,6 @@
 /** `millrace broker`, `millrace gateway` and `millrace proxy`: run a broker, a gateway alone, or a proxy for several clusters. */
 import cluster from 'node:cluster';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Logger as Pino } from 'pino';
 import type { FleetProxy } from '../app/broker.ts';
@@ -86,10 +87,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   return EXIT.success;
 }
 
-/**
- * Serves `--access generated`, the default of the image. A container cannot see whether its ports are published beyond 127.0.0.1,
- * and has no certificate yet. So these passwords, which are valid nowhere else, work without TLS.
- */
+/** Serves `--access generated`, the default of the image. A container cannot see where its ports are published, so it always uses TLS. */
 async function withGeneratedAccess(config: Config): Promise<Config> {
   if (config.access !== GENERATED || config.clusterSize > 1 || config.contactPoints.length > 0) return config;
   const { ensureAccessFolder } = await import('../shell/api/access/first-access.ts');
@@ -97,8 +95,11 @@ async function withGeneratedAccess(config: Config): Promise<Config> {
   const access = await ensureAccessFolder(folder);
   process.stderr.write(`The passwords of the users admin, worker and metrics are in ${folder}.\n`);
   if (config.tlsCertificate !== undefined || config.tlsProxy === 'on') return { ...config, access };
-  process.stderr.write('Set --tls-certificate and --tls-key before other machines use them.\n');
-  return { ...config, access, tlsProxy: 'on' };
+  const { ensureCertificate } = await import('../shell/api/access/first-certificate.ts');
+  const hosts = [hostname(), config.advertiseHost, ...(config.allowedHosts ?? [])];
+  const { certificate, key, authority } = await ensureCertificate(folder, hosts);
+  process.stderr.write(`Clients connect with TLS, and must trust ${authority}: give them a copy as MILLRACE_TLS_CA.\n`);
+  return { ...config, access, tlsCertificate: certificate, tlsKey: key };
 }
 
 /** Fits the process to its role and its memory. Returns what is left to do after the start. */

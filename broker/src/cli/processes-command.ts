@@ -15,10 +15,13 @@ import { nextSignal, secondSignal } from './next-signal.ts';
  * one of them cannot start.
  */
 export async function runProcesses(config: Config, sources: ConfigSources): Promise<number> {
-  const { dataDir, logLevel, access, tlsProxy = 'off' } = config;
+  const { dataDir, logLevel, access, tlsCertificate, tlsKey } = config;
   const partitions = firstPartitionCountOf(systemPlatform.disk, dataDir) ?? config.partitions;
   // With --access generated, they differ from what the command line says.
-  const settled = access === undefined ? {} : { access, tlsProxy };
+  const settled = {
+    ...(access !== undefined && { access }),
+    ...(tlsCertificate !== undefined && tlsKey !== undefined && { tlsCertificate, tlsKey }),
+  };
   const options = (await optionsOfProcesses(config, partitions)).map((own) => ({ ...own, ...settled }));
   let configs: readonly Config[];
   try {

@@ -277,11 +277,18 @@ function addConvert(program: Command, outcome: { code: number }): void {
 function addCreateAccess(program: Command): void {
   program
     .command('create-access')
-    .description('write a file for --access with random passwords, unless the folder has one')
-    .argument('<folder>', 'a new folder; it gets access.yaml and the passwords of admin, worker, metrics and fleet')
-    .action(async (folder: string) => {
+    .description('write a file for --access with random passwords, and a TLS certificate, unless the folder has them')
+    .argument(
+      '<folder>',
+      'a new folder; it gets access.yaml, the passwords of admin, worker, metrics and fleet, tls.pem, tls.key and ca.pem',
+    )
+    .option('--host <names...>', 'the names and addresses by which clients call the servers, besides localhost')
+    .action(async (folder: string, { host = [] }: { readonly host?: readonly string[] }) => {
       const { ensureAccessFolder } = await import('../shell/api/access/first-access.ts');
-      process.stdout.write(`${await ensureAccessFolder(folder)}\n`);
+      const { ensureCertificate } = await import('../shell/api/access/first-certificate.ts');
+      const file = await ensureAccessFolder(folder);
+      await ensureCertificate(folder, host);
+      process.stdout.write(`${file}\n`);
     });
 }
 

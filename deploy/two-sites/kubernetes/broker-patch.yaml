@@ -19,3 +19,4 @@ spec:
             - name: MILLRACE_CLUSTER_ID
               valueFrom: { configMapKeyRef: { name: millrace-site, key: cluster-id } }
             - { name: MILLRACE_FLEET_CREDENTIALS_FILE, value: /secret/access/fleet.credentials }
+            - { name: MILLRACE_FLEET_TLS_CA, value: /secret/access/ca.pem }

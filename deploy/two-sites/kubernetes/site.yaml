@@ -64,25 +64,27 @@ spec:
             - name: MILLRACE_CLUSTERS
               valueFrom: { configMapKeyRef: { name: millrace-site, key: clusters } }
             - { name: MILLRACE_ACCESS, value: /secret/access/access.yaml }
-            # Your ingress or service mesh ends TLS. Without one, set MILLRACE_TLS_CERTIFICATE and MILLRACE_TLS_KEY instead.
-            - { name: MILLRACE_TLS_PROXY, value: "on" }
+            - { name: MILLRACE_TLS_CERTIFICATE, value: /secret/access/tls.pem }
+            - { name: MILLRACE_TLS_KEY, value: /secret/access/tls.key }
+            - { name: MILLRACE_MANAGEMENT_TLS, value: "on" }
+            - { name: MILLRACE_FLEET_TLS_CA, value: /secret/access/ca.pem }
             - { name: MILLRACE_FLEET_CREDENTIALS_FILE, value: /secret/access/fleet.credentials }
           ports:
             - { name: grpc, containerPort: 26500 }
             - { name: rest, containerPort: 8080 }
             - { name: management, containerPort: 9600 }
           startupProbe:
-            httpGet: { path: /health/startup, port: management }
+            httpGet: { path: /health/startup, port: management, scheme: HTTPS }
             periodSeconds: 2
             failureThreshold: 60
           livenessProbe:
-            httpGet: { path: /health/live, port: management }
+            httpGet: { path: /health/live, port: management, scheme: HTTPS }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           # Ready while any cluster is up, also that of another site.
           readinessProbe:
-            httpGet: { path: /health/ready, port: management }
+            httpGet: { path: /health/ready, port: management, scheme: HTTPS }
             periodSeconds: 2
             timeoutSeconds: 2
           lifecycle:

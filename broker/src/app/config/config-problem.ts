@@ -1,7 +1,7 @@
 /** Finds options that do not fit together. */
 
 import { isProblem } from '../../core/protocol/problem.ts';
-import { EVERYBODY } from '../../shell/api/access/permissions.ts';
+import { EVERYBODY, GENERATED } from '../../shell/api/access/permissions.ts';
 import { isUrl, parseS3Address } from '../../shell/downstream/archive/stores/s3-address.ts';
 import { READ_MODEL, readExporterSpec } from '../../shell/downstream/exporters/exporter-spec.ts';
 import type { Config } from './config.ts';
@@ -60,7 +60,7 @@ function* encryptionProblems({ tlsCertificate, tlsKey, tlsClientCa, managementTl
     yield 'only one of --tls-certificate and --tls-key is set: encryption needs both';
   if (tlsClientCa !== undefined && tlsCertificate === undefined)
     yield '--tls-client-ca is set without --tls-certificate: only an encrypted gateway can ask clients for certificates';
-  if (managementTls === 'on' && tlsCertificate === undefined)
+  if (managementTls === 'on' && tlsCertificate === undefined && access !== GENERATED)
     yield '--management-tls on needs a certificate: set --tls-certificate and --tls-key';
   if (access !== undefined && access !== EVERYBODY && transport === 'grpc-js')
     yield '--access needs --transport millrace: grpc-js does not support authentication';
