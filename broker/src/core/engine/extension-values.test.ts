@@ -55,7 +55,7 @@ const cases: readonly (readonly [what: string, refused: readonly unknown[], take
   ['follow-up date', [7, 'tomorrow'], ''],
   ['called process', [null, 7, ['a']], undefined],
   ['called decision', [null, 7, ['a']], undefined],
-  ['correlation key', [null, true, ['a'], {}], 1.5],
+  ['correlation key', [null, true, ['a'], {}, 1.5], 15],
 ];
 
 test.each(cases)('%s', (what, refused, taken) => {

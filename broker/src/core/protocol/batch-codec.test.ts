@@ -131,14 +131,15 @@ const golden: readonly AnyRecord[] = [
 
 describe('golden bytes of a batch', () => {
   const hex =
-    '5100000005400011000c0609fbd095ffbc31483f046e616d65022f7b226e616d65223a225a6fc3ab204dc3bc6c6c6572222c2263697479223a224bc3b66c6e20616d20526865696e227d080c0e0e06056f7264657213000000058000110055010248030463697479014e1c0f1d00000005400013010e0a0bfbd095ffbc3157150000056f726465720e016f002c';
+    '5100000005400011000c0609fbd095ffbc31483f046e616d65022f7b226e616d65223a225a6fc3ab204dc3bc6c6c6572222c2263697479223a224bc3b66c6e20616d20526865696e227d080c0e0e06056f7264657213000000058000110055010248030463697479014e1c0f1d00000005400013010e0a0bfbd095ffbc3158150000056f726465720e016f002c';
 
   /** Written by releases whose VARIABLE and PROCESS_INSTANCE_CREATION have fewer fields. Only their count and their bits differ. */
-  const ofLevel4 = hex.replace('57150000', '55150000');
+  const ofLevel5 = hex.replace('58150000', '57150000');
+  const ofLevel4 = ofLevel5.replace('57150000', '55150000');
   const ofLevel3 = ofLevel4.replace('55150000', '51150000');
   const ofSixteen = ofLevel3.replace('1d000000', '1c000000').replace('51150000', '501500').replace('6f002c', '6e002c');
   const ofLevel2 = ofSixteen.replace('483f04', '473f04').replace('024803', '024703');
-  const earlier = [ofLevel4, ofLevel3, ofLevel2, ...['4e1500', '4d1500'].map((head) => ofLevel2.replace('501500', head))];
+  const earlier = [ofLevel5, ofLevel4, ofLevel3, ofLevel2, ...['4e1500', '4d1500'].map((head) => ofLevel2.replace('501500', head))];
 
   test('are written as ever', () => {
     expect(Buffer.from(packed(golden, variables)).toString('hex')).toBe(hex);
