@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
+import { LEVELS } from '../../../../core/protocol/levels.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import type { Exporter } from '../../exporters/exporter.ts';
 import { TargetChanged, TargetRefused } from '../../exporters/target-changed.ts';
@@ -10,6 +11,7 @@ import { testBatch } from '../../exporters/test-batch.ts';
 import { SqlDatabase } from '../database.ts';
 import { createExporter } from '../read-model-exporter.ts';
 import { ReadModelWriter } from '../read-model-writer.ts';
+import { UPGRADES } from '../schema.ts';
 import { change, type Statements } from '../statements.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'millrace-history-file-'));
@@ -55,7 +57,8 @@ test.each(['SQLITE_BUSY', 'SQLITE_FULL', 'SQLITE_IOERR_READ', 'SQLITE_CANTOPEN',
 test('a history of a newer version is refused, and that version can go on with it', async () => {
   const { exporter, path } = await history();
   const version = readFileSync(path).readUInt32BE(60);
-  await execute(path, `PRAGMA user_version = ${version + 1}`);
+  const pending = UPGRADES.filter(({ level }) => level > LEVELS.min).length;
+  await execute(path, `PRAGMA user_version = ${version + pending + 1}`);
   await expect(exporter.open?.(partition)).rejects.toThrow(TargetRefused);
   await execute(path, `PRAGMA user_version = ${version}`);
   expect(await exporter.open?.(partition)).toMatchObject({ position: 1 });
