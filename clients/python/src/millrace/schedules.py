@@ -194,7 +194,7 @@ class Schedules:
             every=_checked("every", every or 0),
             variables=cast("dict[str, Any]", variables),
             # Before its upgrade is finalized, a cluster has only a default of its own.
-            overlap=None if overlap == "auto" else overlap,
+            overlap="unspecified" if overlap == "auto" else overlap,
             missed=missed,
             jitter=_checked("jitter", jitter),
         )

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from millrace import api
     from millrace._time import Duration
     from millrace._values import Record
-    from millrace.jobs import In, Out, _RunHandle
+    from millrace.jobs import In, OnExhausted, Out, _RunHandle
     from millrace.schedules import Missed, Overlap
 
 
