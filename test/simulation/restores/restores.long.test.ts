@@ -13,6 +13,13 @@ testEvent(
   'mistake.formerClusterLate',
 );
 
-testEvent('a partition that is restored without a record gets the messages of the others', 3_000_529, runSeed, 'emptyPartitions');
+const SECOND_LAGS = { partitions: 2, storeFaultShare: 0.05, isMetered: false, refusedKeys: /partitions\/2\/log\// };
+
+testEvent(
+  'a partition that is restored without a record gets the messages of the others',
+  280,
+  (seed) => runSeed(seed, { ...SECOND_LAGS, restores: 1, mistakes: [], crashShare: 0 }),
+  'emptyPartitions',
+);
 
 testPlantedBugs(plantedBugs, runPlanted);

@@ -13,6 +13,8 @@ const BACKUP_KEY = /\/(log|manifests)\//;
 export interface ArchiveKnobs {
   /** Share of the calls of the store that fail or are slow. */
   readonly storeFaultShare: number;
+  /** While faults are active, the store takes no object whose key matches. */
+  readonly refusedKeys?: RegExp;
   /** An object store, and not a folder. */
   readonly isMetered: boolean;
   readonly settings: ArchiveSettings;
@@ -49,7 +51,8 @@ export class SimArchive {
     const { random, cluster } = this.#world;
     const store = new SimArchiveStore(createSimTimers(cluster.scheduler));
     store.isMetered = this.#knobs.isMetered;
-    store.fault = () => {
+    store.fault = (call, key) => {
+      if (call === 'put' && this.#hasFaults() && this.#knobs.refusedKeys?.test(key) === true) return 'refused';
       if (!this.#hasFaults() || random.fraction() >= this.#knobs.storeFaultShare) return undefined;
       return this.#world.anyOf(['refused', 'lostAnswer', { delayMs: random.integer(DELAY_MS_MAX) }] as const);
     };
