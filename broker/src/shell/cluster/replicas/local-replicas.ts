@@ -232,7 +232,7 @@ export class LocalReplicas {
       alertedPosition: () => this.exportProgress.alertedPosition(id),
       levels: this.featureLevel.build.levels,
       firstLevel: () => this.featureLevel.common,
-      clusterLevel: () => this.featureLevel.level,
+      clusterLevel: () => this.featureLevel.reached,
       fleetLink: this.fleetLink,
       isLedHere: (partitionId) => this.leading(partitionId) !== undefined,
       jobWaits: this.jobWaits,

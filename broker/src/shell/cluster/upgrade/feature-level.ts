@@ -47,8 +47,13 @@ export class FeatureLevel {
     this.build = parts.build;
   }
 
-  /** The level in force. The partitions reach a new one within moments of each other, and leaders raise old data at once. */
+  /** The level in force, or the one with which a new cluster will process its first command. */
   get level(): number {
+    return this.isKnown ? this.reached : this.common;
+  }
+
+  /** The level that logs have named. The partitions reach a new one within moments of each other, and leaders raise old data at once. */
+  get reached(): number {
     return Math.max(this.build.levels.min, this.#known);
   }
 
