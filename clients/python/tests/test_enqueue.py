@@ -87,9 +87,9 @@ async def test_declarations_without_effect_are_reported_once(
         for _ in range(2):
             assert await client.result(
                 await client.enqueue("pay-out", on_exhausted="incident")
-            ) == {"retries": 20}
+            ) == {"retries": 1}
         worker.task("late")(lambda job: job.variables)
-    assert logged("option") == ["attempts", "on_exhausted", "queue"]
+    assert logged("option") == ["on_exhausted", "queue"]
     assert logged("unused") == [["task 'late'"]]
 
 
