@@ -123,23 +123,18 @@ function complete(partition: OnePartition, type: string): void {
   partition.run({ valueType: 'JOB', intent: 'COMPLETE', key: partition.jobKey(type), value: valueTypes.JOB.codec.initial });
 }
 
-test.each<readonly [string, string][]>([[], [['a-join', 'a-both']]])(
-  'a flow that waits at a join is migrated with its gateway (%j)',
-  (...flows) => {
-    const gateway = 'bpmn:parallelGateway';
-    const partition = twoVersions(
-      forked(gateway, 'join', flow('b', 'join')),
-      forked(gateway, 'both', service('c'), path('b', 'c', 'both')),
-    );
-    complete(partition, 'a');
-    expect(refusal(migrate(partition, ['b', 'b']))).toBe('INVALID_STATE');
-    expect(refusal(migrate(partition, ['b', 'b'], ['join', 'both'], ...flows))).toBe(OK);
-    complete(partition, 'b');
-    expect(partition.has('PROCESS_INSTANCE', 'ELEMENT_COMPLETED', 'both')).toBe(false);
-    complete(partition, 'c');
-    expect(partition.has('PROCESS_INSTANCE', 'ELEMENT_COMPLETED', 'process')).toBe(true);
-  },
-);
+test('a flow that waits at a join is migrated with its gateway, if the mapping names both', () => {
+  const gateway = 'bpmn:parallelGateway';
+  const partition = twoVersions(forked(gateway, 'join', flow('b', 'join')), forked(gateway, 'both', service('c'), path('b', 'c', 'both')));
+  complete(partition, 'a');
+  expect(refusal(migrate(partition, ['b', 'b']))).toBe('INVALID_STATE');
+  expect(refusal(migrate(partition, ['b', 'b'], ['join', 'both']))).toBe('INVALID_STATE');
+  expect(refusal(migrate(partition, ['b', 'b'], ['join', 'both'], ['a-join', 'a-both']))).toBe(OK);
+  complete(partition, 'b');
+  expect(partition.has('PROCESS_INSTANCE', 'ELEMENT_COMPLETED', 'both')).toBe(false);
+  complete(partition, 'c');
+  expect(partition.has('PROCESS_INSTANCE', 'ELEMENT_COMPLETED', 'process')).toBe(true);
+});
 
 test('an inclusive gateway goes on at once if nothing can reach it any more after the migration', () => {
   const gateway = 'bpmn:inclusiveGateway';

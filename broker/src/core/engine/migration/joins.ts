@@ -29,7 +29,7 @@ export function planWaitingFlows(plan: MigrationPlan, { p, key, instance }: Elem
     if (gateway === undefined || !JOINING_GATEWAYS.has(gateway.type) || isJoinReady(p, instance, gateway))
       return invalid(`sequence flow '${from.flowId}' is being taken. Please retry the migration later.`);
     const target = plan.targets.get(gateway.id);
-    const to = plan.flows.get(from.flowId) ?? (target && counterpartOf(plan, from.flowId, target));
+    const to = plan.flows.get(from.flowId) ?? (plan.infersFlows ? target && counterpartOf(plan, from.flowId, target) : undefined);
     if (target === undefined || to === undefined) {
       const missing = target === undefined ? `gateway '${gateway.id}'` : `sequence flow '${from.flowId}'`;
       return invalid(

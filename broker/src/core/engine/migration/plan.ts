@@ -19,6 +19,8 @@ export interface MigrationPlan {
   readonly targets: ReadonlyMap<string, ExecutableElement>;
   /** Target sequence flows by the id of their source. */
   readonly flows: ReadonlyMap<string, SequenceFlow>;
+  /** Whether a waiting flow may lack a mapping. Zeebe's call demands one. */
+  readonly infersFlows: boolean;
 }
 
 /** Creates a rejection whose text names the instance. */
@@ -31,6 +33,7 @@ export function planMigration(
   root: ElementContext,
   definition: ProcessRow,
   instructions: Value<'PROCESS_INSTANCE_MIGRATION'>['mappingInstructions'],
+  infersFlows: boolean,
 ): MigrationPlan | Rejection {
   const source = root.p.models.process(root.instance.processDefinitionKey);
   const target = root.p.models.process(definition.value.processDefinitionKey);
@@ -63,7 +66,7 @@ export function planMigration(
   }
   // The process needs no instruction, but modelling tools send one.
   if (!targets.has(source.id)) targets.set(source.id, target.root);
-  return { root, source, target, definition, targets, flows };
+  return { root, source, target, definition, targets, flows, infersFlows };
 }
 
 /** The target of an active element, or why it cannot be migrated. */
