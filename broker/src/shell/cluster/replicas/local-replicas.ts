@@ -85,7 +85,7 @@ export interface ExportProgress {
 const NO_EXPORTERS: ExportProgress = {
   neededAfter: () => 0,
   explain: () => [],
-  alertedPosition: () => 0,
+  alertedPosition: () => Number.MAX_SAFE_INTEGER,
   durablePositions: () => ({}),
   learn: () => undefined,
 };
