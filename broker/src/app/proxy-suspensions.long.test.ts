@@ -52,7 +52,7 @@ test('a process is suspended in all clusters, also in one that returns or joins;
   const client = clientOf(fleet.proxy);
   await client.suspend({ processId: 'process' });
   for (const member of [...fleet.brokers, fleet.proxy]) await expectSuspended(member, ['process']);
-  await client.setJobLimit({ type: 'mail', concurrency: 2 });
+  await client.setJobLimit({ type: 'mail', concurrency: 3 });
   expect(await client.listJobLimits()).toMatchObject({ isIncomplete: false, gaps: [] });
   await fleet.brokers[1]?.stop();
   const gaps = [expect.stringMatching(/^cluster 1\b/)];
