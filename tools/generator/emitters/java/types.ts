@@ -67,7 +67,10 @@ function emptyList(message: Message, calls: readonly Call[], isFilter: boolean):
   if (filter) return block('String emptyList()', [`return ${own(filter)} == null ? null : ${own(filter)}.emptyList();`]);
   if (!isFilter) return [];
   const named = (list: Field) => block(`if (${own(list)} != null && ${own(list)}.isEmpty())`, [`return "${memberName(list.name)}";`]);
-  return block('String emptyList()', [...message.fields.filter(({ isList }) => isList).flatMap(named), 'return nulls.isEmpty() ? null : nulls.first();']);
+  return block('String emptyList()', [
+    ...message.fields.filter(({ isList }) => isList).flatMap(named),
+    'return nulls.isEmpty() ? null : nulls.first();',
+  ]);
 }
 
 function reading(field: Field): string {
