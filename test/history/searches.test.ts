@@ -151,11 +151,13 @@ test.runIf(existsSync('/proc/self/fd'))('filters that are too large are refused 
   expect(readdirSync('/proc/self/fd').length).toBeLessThan(before + 10);
 });
 
-test('members that are null beside a condition are not set', async () => {
+test("members that are null beside a condition are not set in Camunda's calls, and refused in ours", async () => {
   await rest.deploy({ 'unset.bpmn': straight('unset', [serviceTask('wait')]) });
   await rest.create('unset');
   for (const unset of [{ tenantId: null }, { tenantId: null, processInstanceKey: null, $or: null }]) {
     const preview = { type: 'CANCEL_PROCESS_INSTANCE', instances: { processDefinitionId: 'unset', ...unset }, isPreview: true };
-    await expect.poll(() => rest.call('/millrace/v1/batch-operations', preview)).toMatchObject({ total: 1 });
+    expect(await rest.call('/millrace/v1/batch-operations', preview)).toMatchObject({ httpStatus: 400 });
+    const cancellation = await rest.call('process-instances/cancellation', { filter: preview.instances });
+    expect(cancellation).toMatchObject({ batchOperationKey: expect.any(String) });
   }
 });
