@@ -6,7 +6,7 @@
 const core = '^broker/src/core/';
 const shell = '^broker/src/shell/';
 const summaries = '^broker/src/summaries/';
-const elements = `${core}engine/elements/`;
+const elements = `${core}engine/bpmn/elements/`;
 
 /** One border: modules below `from` (but not `except`) must not import modules below `to` (but not `unless`). */
 function border(name, comment, [from, except], [to, unless]) {
@@ -106,7 +106,7 @@ export default {
       name: 'no-cycles',
       comment: 'value imports in a circle; types may refer to each other, and lifecycle/ and elements/ call each other',
       severity: 'error',
-      from: { pathNot: `${core}engine/(lifecycle|elements)/` },
+      from: { pathNot: `${core}engine/(bpmn|jobs|journal|routing|runs)/` },
       to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
     },
     { name: 'resolvable', comment: 'an import that leads nowhere', severity: 'error', from: {}, to: { couldNotResolve: true } },
@@ -190,14 +190,14 @@ export default {
     border(
       'events-never-import-commands',
       'appliers cannot refuse, so they see nothing that does',
-      [`${core}engine/events/`],
-      [`${core}engine/(commands|elements|lifecycle|processing)`],
+      [`${core}engine/state/appliers/`],
+      [`${core}engine/(commands|bpmn|processing)`],
     ),
     border(
       'state-is-below-everything',
       'projections do not know who reads them',
       [`${core}engine/state/`],
-      [`${core}engine/(commands|elements|events|lifecycle|processing|engine)`],
+      [`${core}engine/(commands|bpmn|processing|engine)`],
     ),
 
     border('shell-knows-no-root', 'app/ and cli/ compose the shell; nothing imports back up', [shell], ['^broker/src/(app/|cli/|[^/]+$)']),

@@ -12,7 +12,7 @@ const STORIES = [/^examples\/(first-worker|live-page|orders|rx-pipeline)\//, /^t
 const SEEDS = [
   /^test\/simulation\/[^/]+\//,
   /^test\/builder\/(layout|random-programs)\./,
-  /^broker\/src\/core\/engine\/message-transfer\./,
+  /^broker\/src\/core\/engine\/fleet\/message-transfer\./,
   /^broker\/src\/shell\/partition\/log\/log-crash\./,
 ];
 

@@ -29,8 +29,8 @@ const faults: readonly (readonly [border: string, path: string, target: string])
   ['protocol-is-the-floor', 'broker/src/core/protocol/a.ts', '../engine/state/jobs.ts'],
   ['feel-stands-on-protocol', 'broker/src/core/feel/a.ts', '../engine/state/jobs.ts'],
   ['raft-knows-only-bytes', 'broker/src/core/raft/a.ts', '../protocol/record.ts'],
-  ['elements-never-import-elements', 'broker/src/core/engine/elements/a.ts', './end-event.ts'],
-  ['events-never-import-commands', 'broker/src/core/engine/events/a.ts', '../commands/job.ts'],
+  ['elements-never-import-elements', 'broker/src/core/engine/bpmn/elements/a.ts', './end-event.ts'],
+  ['events-never-import-commands', 'broker/src/core/engine/state/appliers/a.ts', '../commands/job.ts'],
   ['state-is-below-everything', 'broker/src/core/engine/state/a.ts', '../commands/job.ts'],
   ['shell-knows-no-root', 'broker/src/shell/api/a.ts', '../../app/broker.ts'],
   ['shell-knows-no-root', 'broker/src/shell/api/b.ts', '../../cli/program.ts'],
@@ -101,7 +101,7 @@ const innocent = [
   'broker/src/core/protocol/record.ts',
   'broker/src/core/engine/state/jobs.ts',
   'broker/src/core/engine/commands/job.ts',
-  'broker/src/core/engine/elements/end-event.ts',
+  'broker/src/core/engine/bpmn/elements/end-event.ts',
 ];
 
 let folder = '';

@@ -137,9 +137,9 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
   [
     'an element without a scenario',
     findUnprovenElements,
-    { 'broker/src/core/engine/elements/end-event.ts': '', 'docs/compatibility.md': '| end event | works |' },
+    { 'broker/src/core/engine/bpmn/elements/end-event.ts': '', 'docs/compatibility.md': '| end event | works |' },
     {
-      'broker/src/core/engine/elements/end-event.ts': '',
+      'broker/src/core/engine/bpmn/elements/end-event.ts': '',
       'docs/compatibility.md': '| end event | works |',
       'test/scenarios/ends.scenario': 'deploy other one\n',
       'test/models/one.bpmn': '<bpmn:endEvent id="end" />',
@@ -149,13 +149,13 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
     'an element in a model that no scenario deploys',
     findUnprovenElements,
     {
-      'broker/src/core/engine/elements/end-event.ts': '',
+      'broker/src/core/engine/bpmn/elements/end-event.ts': '',
       'docs/compatibility.md': '| end event | works |',
       'test/scenarios/ends.scenario': 'deploy other\n',
       'test/models/one.bpmn': '<bpmn:endEvent id="end" />',
     },
     {
-      'broker/src/core/engine/elements/end-event.ts': '',
+      'broker/src/core/engine/bpmn/elements/end-event.ts': '',
       'docs/compatibility.md': '| end event | works |',
       'broker/src/core/engine/end-event.test.ts': '',
     },
@@ -163,9 +163,9 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
   [
     'an element without a row',
     findUnprovenElements,
-    { 'broker/src/core/engine/elements/end-event/none.ts': '', 'broker/src/core/engine/end-event.test.ts': '' },
+    { 'broker/src/core/engine/bpmn/elements/end-event/none.ts': '', 'broker/src/core/engine/end-event.test.ts': '' },
     {
-      'broker/src/core/engine/elements/end-event/none.ts': '',
+      'broker/src/core/engine/bpmn/elements/end-event/none.ts': '',
       'docs/compatibility.md': '| end event (none) | works |',
       'broker/src/core/engine/end-event.test.ts': '',
     },

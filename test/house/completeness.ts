@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { type Finding, type SourceFile, top } from './source-file.ts';
 
-const elementsFolder = 'broker/src/core/engine/elements/';
+const elementsFolder = 'broker/src/core/engine/bpmn/elements/';
 const engineFolder = 'broker/src/core/engine/';
 /** Elements of BPMN whose file is not named after them. */
 const tagsOfElements: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest';
 import type { Engine } from '../../broker/src/core/engine/engine.ts';
-import type { Step } from '../../broker/src/core/engine/step.ts';
+import type { Step } from '../../broker/src/core/engine/processing/step.ts';
 import { ENVELOPE_MEMBER } from '../../broker/src/core/feel/envelope.ts';
 import type { Value } from '../../broker/src/core/protocol/value-types.ts';
 import { jobOptions } from '../../broker/src/core/protocol/values/job-options.ts';

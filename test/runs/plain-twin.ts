@@ -2,9 +2,9 @@
 import { deepStrictEqual } from 'node:assert';
 import { expect } from 'vitest';
 import { Engine } from '../../broker/src/core/engine/engine.ts';
+import type { Step } from '../../broker/src/core/engine/processing/step.ts';
 import { expandRow } from '../../broker/src/core/engine/state/plain-runs.ts';
-import { instanceRecords } from '../../broker/src/core/engine/state-records.ts';
-import type { Step } from '../../broker/src/core/engine/step.ts';
+import { instanceRecords } from '../../broker/src/core/engine/state/state-records.ts';
 import { BatchReader, BatchWriter } from '../../broker/src/core/protocol/batch-codec.ts';
 import { expandRecord, positionCountOf } from '../../broker/src/core/protocol/expand-record.ts';
 import { type AnyRecord, variablesOf } from '../../broker/src/core/protocol/record.ts';

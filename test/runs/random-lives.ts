@@ -1,7 +1,7 @@
 /** Random commands for runs, on two partitions. They act on the runs of the first. */
 
 import { Engine } from '../../broker/src/core/engine/engine.ts';
-import { randomNumbersOf } from '../../broker/src/core/engine/random-numbers.ts';
+import { randomNumbersOf } from '../../broker/src/core/engine/processing/random-numbers.ts';
 import { ControlledCluster } from '../../broker/src/core/engine/testing/suspension.suite.ts';
 import { ENVELOPE_MEMBER } from '../../broker/src/core/feel/envelope.ts';
 import { jobResource, SEQUENCE_PREFIX } from '../../broker/src/core/protocol/job-definition.ts';

@@ -1,7 +1,7 @@
 /** Gives a broker with three partitions random commands for runs, restarts it, and compares it with the model. `SEEDS` and `FROM` choose the seeds. */
 import type { Client, EnqueueOptions, Job } from '@millrace/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { randomNumbersOf } from '../../broker/src/core/engine/random-numbers.ts';
+import { randomNumbersOf } from '../../broker/src/core/engine/processing/random-numbers.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
 import { inProcess } from '../cluster/in-process.ts';

@@ -2,7 +2,7 @@
 
 import { JournalState } from '@millrace/proto/v1/journal';
 import { expect, onTestFinished } from 'vitest';
-import type { EngineConfig } from '../../broker/src/core/engine/processing.ts';
+import type { EngineConfig } from '../../broker/src/core/engine/processing/processing.ts';
 import type { Job } from '../../broker/src/core/engine/testing/journal.suite.ts';
 import { ControlledCluster } from '../../broker/src/core/engine/testing/suspension.suite.ts';
 import { jobResource } from '../../broker/src/core/protocol/job-definition.ts';

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import type { Engine } from '../../broker/src/core/engine/engine.ts';
-import { definitionRecords, instanceRecords } from '../../broker/src/core/engine/state-records.ts';
+import { definitionRecords, instanceRecords } from '../../broker/src/core/engine/state/state-records.ts';
 import { counterOfKey } from '../../broker/src/core/protocol/key.ts';
 import type { RunState } from '../../broker/src/core/protocol/values/run.ts';
 import { HAS_RUN_STATES } from '../../broker/src/shell/downstream/read-model/meta.ts';

@@ -1,6 +1,6 @@
 /** The engine's rules for mailboxes, restarts, undos, fan-outs and staying. */
 import { describe, expect, test } from 'vitest';
-import { randomNumbersOf } from '../../broker/src/core/engine/random-numbers.ts';
+import { randomNumbersOf } from '../../broker/src/core/engine/processing/random-numbers.ts';
 import { sleep, step } from '../../broker/src/core/engine/testing/journal.suite.ts';
 import { jobOptions } from '../../broker/src/core/protocol/values/job-options.ts';
 import { type Attempt, callJob, part, RunEngines, receive, restart, textsOf, UNDO, UNDONE, undoable } from './run-engines.ts';

@@ -6,8 +6,8 @@
 import { expect, test } from 'vitest';
 import { heldCommandCommands } from '../../broker/src/core/engine/commands/held-command.ts';
 import { Engine } from '../../broker/src/core/engine/engine.ts';
-import type { Processing } from '../../broker/src/core/engine/processing.ts';
-import type { Step } from '../../broker/src/core/engine/step.ts';
+import type { Processing } from '../../broker/src/core/engine/processing/processing.ts';
+import type { Step } from '../../broker/src/core/engine/processing/step.ts';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
 import type { Trace } from '../conformance/runner/trace.ts';

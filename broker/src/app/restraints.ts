@@ -1,5 +1,5 @@
 /** Tells a test kit what suspensions and limits keep back. Records do not say so: a job without a permit has none. */
-import { offeredJobs } from '../core/engine/limits/job-selection.ts';
+import { offeredJobs } from '../core/engine/jobs/limits/job-selection.ts';
 import type { State } from '../core/engine/state/state.ts';
 import { wireKey } from '../core/protocol/key.ts';
 

@@ -1,7 +1,7 @@
 /** Checks a file with the code that a deployment runs, without a broker. */
 
-import { readResources } from '../core/engine/deployment/read-resources.ts';
-import { evidentMistakes } from '../core/engine/deployment/strict-deployment.ts';
+import { readResources } from '../core/engine/bpmn/deployment/read-resources.ts';
+import { evidentMistakes } from '../core/engine/bpmn/deployment/strict-deployment.ts';
 import { factsOf, sorted } from './process-facts.ts';
 
 /** What a deployment of a file would find. */

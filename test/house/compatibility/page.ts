@@ -4,8 +4,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Aggregator, HitPolicy } from '../../../broker/src/core/dmn/decision-model.ts';
+import { behaviorOf } from '../../../broker/src/core/engine/bpmn/elements/index.ts';
 import { processorOf } from '../../../broker/src/core/engine/commands/index.ts';
-import { behaviorOf } from '../../../broker/src/core/engine/elements/index.ts';
 import { builtinNames } from '../../../broker/src/core/feel/builtins/registry.ts';
 import { EVENT_DEFINITIONS, UNSUPPORTED_FLOW_NODES } from '../../../broker/src/core/model/bpmn/vocabulary.ts';
 import { type ValueTypeName, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';

@@ -4,10 +4,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
-import type { EngineConfig } from '../../../broker/src/core/engine/processing.ts';
+import type { EngineConfig } from '../../../broker/src/core/engine/processing/processing.ts';
+import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import type { TableName } from '../../../broker/src/core/engine/state/tables.ts';
-import type { Step } from '../../../broker/src/core/engine/step.ts';
 import { completeRow } from '../../../broker/src/core/engine/upgrade/stored-rows.ts';
 import { BatchReader, BatchWriter } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { type AnyRecord, variablesOf } from '../../../broker/src/core/protocol/record.ts';

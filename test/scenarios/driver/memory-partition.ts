@@ -2,7 +2,7 @@
  * A partition without a disk. It processes commands in batches and keeps all records for the test.
  */
 import type { Engine } from '../../../broker/src/core/engine/engine.ts';
-import type { Step } from '../../../broker/src/core/engine/step.ts';
+import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
 import { type AnyCommand, type AnyRecord, RANDOM_BYTES } from '../../../broker/src/core/protocol/record.ts';
 import { decodeRecord, encodeRecord } from '../../../broker/src/core/protocol/record-codec.ts';
 import { JobDispatch } from '../../../broker/src/shell/partition/replica/jobs/job-dispatch.ts';

@@ -4,11 +4,11 @@
  */
 
 import type { Engine } from '../../../broker/src/core/engine/engine.ts';
+import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
 import { type PageRow, pageIndexOf } from '../../../broker/src/core/engine/state/instance-pages.ts';
 import { compareJobs } from '../../../broker/src/core/engine/state/paged-jobs.ts';
 import type { MissingRows } from '../../../broker/src/core/engine/state/residency.ts';
 import type { RowChange } from '../../../broker/src/core/engine/state/table.ts';
-import type { Step } from '../../../broker/src/core/engine/step.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { decodeRow, encodeRow } from '../../../broker/src/shell/partition/store/row-codec.ts';
 

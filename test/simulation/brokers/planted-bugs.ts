@@ -2,7 +2,7 @@
 import { commandDistributionCommands } from '../../../broker/src/core/engine/commands/command-distribution.ts';
 import { messageSubscriptionCommands } from '../../../broker/src/core/engine/commands/message-subscription.ts';
 import { processMessageSubscriptionCommands } from '../../../broker/src/core/engine/commands/process-message-subscription.ts';
-import type { Processing } from '../../../broker/src/core/engine/processing.ts';
+import type { Processing } from '../../../broker/src/core/engine/processing/processing.ts';
 import { DueIndex } from '../../../broker/src/core/engine/state/heap.ts';
 import { PartitionState } from '../../../broker/src/core/engine/state/partition-state.ts';
 import { Routing } from '../../../broker/src/core/engine/state/routing.ts';

@@ -2,7 +2,7 @@
 import { instanceMoveCommands } from '../../../broker/src/core/engine/commands/instance-move.ts';
 import { jobCommands } from '../../../broker/src/core/engine/commands/job.ts';
 import { processMessageSubscriptionCommands } from '../../../broker/src/core/engine/commands/process-message-subscription.ts';
-import { sendSubscription } from '../../../broker/src/core/engine/lifecycle/subscription-kinds.ts';
+import { sendSubscription } from '../../../broker/src/core/engine/routing/subscription-kinds.ts';
 import type { PlantedMember } from '../planted-member.ts';
 import { around, withMethod } from './refuted-designs.ts';
 

@@ -6,9 +6,9 @@ import { messageSubscriptionCommands } from '../../../broker/src/core/engine/com
 import { processInstanceCreationCommands } from '../../../broker/src/core/engine/commands/process-instance-creation.ts';
 import { processMessageSubscriptionCommands } from '../../../broker/src/core/engine/commands/process-message-subscription.ts';
 import { changeFleet } from '../../../broker/src/core/engine/fleet/change.ts';
-import { clusterIdOf } from '../../../broker/src/core/engine/fleet/membership.ts';
-import { partitionIn } from '../../../broker/src/core/engine/lifecycle/pairing.ts';
-import type { Processing, Processor } from '../../../broker/src/core/engine/processing.ts';
+import type { Processing, Processor } from '../../../broker/src/core/engine/processing/processing.ts';
+import { clusterIdOf } from '../../../broker/src/core/engine/routing/membership.ts';
+import { partitionIn } from '../../../broker/src/core/engine/routing/pairing.ts';
 import { withPlaces } from '../../../broker/src/core/protocol/message-places.ts';
 import { partitionOfMessage } from '../../../broker/src/core/protocol/partition-of-message.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';

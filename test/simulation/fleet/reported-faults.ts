@@ -1,7 +1,7 @@
 /** Faults that operators have met after a mistake or between healthy sites. The simulation must find each. */
 import { instanceMoveCommands } from '../../../broker/src/core/engine/commands/instance-move.ts';
 import { linkedClusterCommands } from '../../../broker/src/core/engine/commands/linked-cluster.ts';
-import { rememberReleased, targetState } from '../../../broker/src/core/engine/move/released.ts';
+import { rememberReleased, targetState } from '../../../broker/src/core/engine/fleet/move/released.ts';
 import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
 import { Moves } from '../../../broker/src/core/engine/state/moves.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';

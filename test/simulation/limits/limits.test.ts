@@ -1,6 +1,6 @@
 /** What limits promise, with several engines on virtual time. */
 import { expect, test } from 'vitest';
-import { limitUse } from '../../../broker/src/core/engine/limits/limit-use.ts';
+import { limitUse } from '../../../broker/src/core/engine/jobs/limits/limit-use.ts';
 import { LimitChecker } from './checker.ts';
 import { commandOf, SimCluster, type Surroundings } from './sim-cluster.ts';
 

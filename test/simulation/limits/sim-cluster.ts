@@ -1,6 +1,6 @@
 /** Partitions, the network between them, and workers, on virtual time. Workers hear of jobs only as real ones do: by effects. */
 
-import { offeredJobs } from '../../../broker/src/core/engine/limits/job-selection.ts';
+import { offeredJobs } from '../../../broker/src/core/engine/jobs/limits/job-selection.ts';
 import type { Limit } from '../../../broker/src/core/engine/state/job-limits.ts';
 import { between, extended, file, tag } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import type { CommandIntent } from '../../../broker/src/core/protocol/command-intents.ts';

@@ -1,8 +1,8 @@
 /** One partition in the simulation of limits: two engines that must write the same records. */
 import { isDeepStrictEqual } from 'node:util';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
+import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
-import type { Step } from '../../../broker/src/core/engine/step.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { decodeRow, encodeRow } from '../../../broker/src/shell/partition/store/row-codec.ts';
 import { PagedEngine } from '../../scenarios/driver/paged-engine.ts';

@@ -1,6 +1,6 @@
 /** What has happened in one timeline of a simulated cluster: the committed records of all partitions, read from the brokers. */
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
-import type { EngineConfig } from '../../../broker/src/core/engine/processing.ts';
+import type { EngineConfig } from '../../../broker/src/core/engine/processing/processing.ts';
 import { BatchReader } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';

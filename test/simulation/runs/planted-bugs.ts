@@ -1,7 +1,7 @@
 /** Faults of runs, ids and schedules that the model must find. */
 
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
-import { ScheduleDraft } from '../../../broker/src/core/engine/schedules/schedule-draft.ts';
+import { ScheduleDraft } from '../../../broker/src/core/engine/runs/schedules/schedule-draft.ts';
 import { Jobs } from '../../../broker/src/core/engine/state/jobs.ts';
 import { LastingRequests } from '../../../broker/src/core/engine/state/lasting-requests.ts';
 import { RunIds } from '../../../broker/src/core/engine/state/run-ids.ts';

@@ -1,9 +1,10 @@
 /** Faults of suspensions that the simulation must find. */
-import { heldCommandEvents } from '../../../broker/src/core/engine/events/suspension.ts';
+
+import { fullQueueCommands } from '../../../broker/src/core/engine/bpmn/suspension/full-queues.ts';
+import { isQueueFull } from '../../../broker/src/core/engine/bpmn/suspension/holding.ts';
+import { heldCommandEvents } from '../../../broker/src/core/engine/state/appliers/suspension.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import { instanceSuspensionId, Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
-import { fullQueueCommands } from '../../../broker/src/core/engine/suspension/full-queues.ts';
-import { isQueueFull } from '../../../broker/src/core/engine/suspension/holding.ts';
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import { type PlantedMember, replacing, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';

@@ -5,10 +5,10 @@
  */
 
 import * as gateway from '@millrace/proto/gateway';
+import { HELD_EVENTS_MAX } from '../../../broker/src/core/engine/bpmn/suspension/holding.ts';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
+import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
 import { Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
-import type { Step } from '../../../broker/src/core/engine/step.ts';
-import { HELD_EVENTS_MAX } from '../../../broker/src/core/engine/suspension/holding.ts';
 import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { activateJobs } from '../../../broker/src/shell/api/zeebe/rpc/activate-jobs.ts';

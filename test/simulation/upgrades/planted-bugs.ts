@@ -1,5 +1,5 @@
 /** Bugs that the simulation of upgrades must find, each by the invariant that is about it. */
-import type { Effect } from '../../../broker/src/core/engine/step.ts';
+import type { Effect } from '../../../broker/src/core/engine/processing/step.ts';
 import { ClockWatch } from '../../../broker/src/shell/cluster/clocks/clock-watch.ts';
 import { FeatureLevel } from '../../../broker/src/shell/cluster/upgrade/feature-level.ts';
 import { Outbox } from '../../../broker/src/shell/partition/replica/leader/outbox.ts';

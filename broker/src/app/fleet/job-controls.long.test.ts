@@ -1,6 +1,6 @@
 /** Job limits and suspensions reach a cluster that was not there when a proxy sent them. */
 import { expect, test } from 'vitest';
-import { termsOf } from '../../core/engine/limits/fleet-share.ts';
+import { termsOf } from '../../core/engine/jobs/limits/fleet-share.ts';
 import { LinkedClusters, model, spec } from './linked-clusters.suite.ts';
 
 const NONE = { concurrency: 0, rateCount: 0, ratePeriodMs: 0, by: '' };

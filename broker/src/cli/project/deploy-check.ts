@@ -1,7 +1,7 @@
 /** `millrace deploy --check`: says what running instances still need, and the new files lack. It deploys nothing. */
 import type { Client, ProcessDefinition } from '@millrace/client';
-import { readResources } from '../../core/engine/deployment/read-resources.ts';
-import { evidentMistakes } from '../../core/engine/deployment/strict-deployment.ts';
+import { readResources } from '../../core/engine/bpmn/deployment/read-resources.ts';
+import { evidentMistakes } from '../../core/engine/bpmn/deployment/strict-deployment.ts';
 import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
 import { print, printError, printResult } from '../output.ts';
 import { count } from '../questions/text.ts';

@@ -131,7 +131,7 @@ async function obstaclesOf(
   active: readonly string[],
 ): Promise<readonly string[]> {
   // Few commands need the engine.
-  const { differenceOf } = await import('../../core/engine/migration/plan.ts');
+  const { differenceOf } = await import('../../core/engine/bpmn/migration/plan.ts');
   return active.flatMap((id) => {
     const [from, to] = [source.elements.get(id), target.elements.get(mapping.get(id) ?? '')];
     if (from === undefined) return [];

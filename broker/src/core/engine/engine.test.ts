@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import type { AnyCommand, AnyRecord } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
 import { Engine } from './engine.ts';
-import { type EngineConfig, Processing } from './processing.ts';
+import { type EngineConfig, Processing } from './processing/processing.ts';
 
 const config: EngineConfig = {
   partitionId: 1,

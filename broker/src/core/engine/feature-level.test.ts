@@ -6,8 +6,8 @@ import { featureLevels } from '../protocol/levels.ts';
 import type { AnyCommand } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
 import { ELEMENT_TYPES } from '../protocol/values/process-instance.ts';
-import { modelFeatureAbove } from './deployment/model-features.ts';
-import { readResources } from './deployment/read-resources.ts';
+import { modelFeatureAbove } from './bpmn/deployment/model-features.ts';
+import { readResources } from './bpmn/deployment/read-resources.ts';
 import { type Delivery, EngineCluster } from './testing/engine-cluster.suite.ts';
 
 /** A build in which signals and the event of a published message are new. */

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { valueTypes } from '../protocol/value-types.ts';
-import { RECORD_LENGTH_MAX } from './processing.ts';
+import { RECORD_LENGTH_MAX } from './processing/processing.ts';
 import { OnePartition } from './testing/one-partition.suite.ts';
 
 const flow = (id: string, from: string, to: string): string => `<sequenceFlow id="${id}" sourceRef="${from}" targetRef="${to}"/>`;

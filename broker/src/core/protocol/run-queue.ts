@@ -1,4 +1,4 @@
-/** Queues of runs. `engine/limits/README.md` explains them. */
+/** Queues of runs. `engine/jobs/limits/README.md` explains them. */
 import { QUEUE_LENGTH_MAX } from './gen/bounds.ts';
 
 /** The limit and the suspension of a queue are those of a job type with this prefix. So they reach all partitions and clusters. */

@@ -5,12 +5,12 @@
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { ACTIVATIONS_MAX, activateElements, activationProblem, completeAdHocSubProcess } from '../lifecycle/ad-hoc.ts';
-import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
-import { continueScope } from '../lifecycle/scope.ts';
-import { terminatePresentChildren } from '../lifecycle/termination.ts';
-import { canTrigger } from '../lifecycle/trigger.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { ACTIVATIONS_MAX, activateElements, activationProblem, completeAdHocSubProcess } from '../bpmn/lifecycle/ad-hoc.ts';
+import { continueScope } from '../bpmn/lifecycle/scope.ts';
+import { terminatePresentChildren } from '../bpmn/lifecycle/termination.ts';
+import { canTrigger } from '../bpmn/lifecycle/trigger.ts';
+import { contextOf, type ElementContext } from '../processing/element-context.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
 
 type Command = RecordOf<'AD_HOC_SUB_PROCESS_INSTRUCTION'>;
 

@@ -4,7 +4,7 @@
  */
 import { rejection } from '../../protocol/record.ts';
 import { BATCH_ITEMS_MAX } from '../../protocol/values/batch-operation.ts';
-import type { Processors } from '../processing.ts';
+import type { Processors } from '../processing/processing.ts';
 
 export const batchOperationCommands: Processors<'BATCH_OPERATION'> = {
   CREATE(p, { value }) {

@@ -5,13 +5,13 @@
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { EARLY_MS, LEAVING } from '../../protocol/values/message.ts';
-import { moveHold } from '../enqueue/holds.ts';
-import { isDraining, processesStartedBy } from '../lifecycle/claims.ts';
-import { isEarly, timeToSend } from '../lifecycle/early-messages.ts';
-import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
-import { expireMessage, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
-import { decides } from '../lifecycle/routing.ts';
-import type { Processing } from '../processing.ts';
+import { expireMessage, offerToSubscriptions, sendOffer } from '../bpmn/messages/messages.ts';
+import type { Processing } from '../processing/processing.ts';
+import { isDraining, processesStartedBy } from '../routing/claims.ts';
+import { isEarly, timeToSend } from '../routing/early-messages.ts';
+import { dispatchMessage } from '../routing/fleet-deliveries.ts';
+import { decides } from '../routing/routing.ts';
+import { moveHold } from '../runs/holds.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { groupOf, type MessageRow } from '../state/messages.ts';
 

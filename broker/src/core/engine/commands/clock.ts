@@ -2,7 +2,7 @@
  * Processors of CLOCK. They change no state: they record that the clock of the broker was moved by
  * hand, which explains a leap of the time stamps.
  */
-import type { Processors } from '../processing.ts';
+import type { Processors } from '../processing/processing.ts';
 
 /** The value `time` is the time after the move. */
 export const clockCommands: Processors<'CLOCK'> = {

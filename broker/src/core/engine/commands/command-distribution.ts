@@ -3,8 +3,8 @@
  * is late.
  */
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { answerDistributed, sendAgain, sendNext } from '../lifecycle/distribution.ts';
-import type { Processing, Processors } from '../processing.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { answerDistributed, sendAgain, sendNext } from '../routing/distribution.ts';
 import { continueAddition, isOfAddition } from './partition-addition.ts';
 
 type Command = RecordOf<'COMMAND_DISTRIBUTION'>;

@@ -9,13 +9,13 @@ import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { refuseCreate } from '../fleet/membership.ts';
-import { answerRepeat } from '../lifecycle/answers.ts';
-import { refuseEra } from '../lifecycle/claims.ts';
-import { redirectRequest } from '../lifecycle/routing.ts';
-import { startByEvent } from '../lifecycle/start.ts';
-import { isConditionTrue } from '../lifecycle/subscription-kinds.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { startByEvent } from '../bpmn/lifecycle/start.ts';
+import { answerRepeat } from '../processing/answers.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { refuseEra } from '../routing/claims.ts';
+import { refuseCreate } from '../routing/membership.ts';
+import { redirectRequest } from '../routing/routing.ts';
+import { isConditionTrue } from '../routing/subscription-kinds.ts';
 
 /**
  * Most instances that one evaluation may start. They all begin in the same step, so more are

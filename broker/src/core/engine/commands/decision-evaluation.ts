@@ -9,9 +9,9 @@ import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { recordEvaluation } from '../lifecycle/decision.ts';
-import { redirectNewWork } from '../lifecycle/routing.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { recordEvaluation } from '../bpmn/lifecycle/decision.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { redirectNewWork } from '../routing/routing.ts';
 
 export const decisionEvaluationCommands: Processors<'DECISION_EVALUATION'> = { EVALUATE: evaluate };
 

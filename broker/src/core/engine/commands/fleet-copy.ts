@@ -5,13 +5,13 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { storeDeployment } from '../deployment/store-deployment.ts';
-import { definitionsDigest, isStored } from '../deployment/stored-deployments.ts';
+import { storeDeployment } from '../bpmn/deployment/store-deployment.ts';
+import { definitionsDigest, isStored } from '../bpmn/deployment/stored-deployments.ts';
 import { changeFleet } from '../fleet/change.ts';
-import { isHome } from '../fleet/membership.ts';
-import { answerWhenDistributed, decode, distribute } from '../lifecycle/distribution.ts';
-import type { Processing, Processors } from '../processing.ts';
-import { tenantOfResource } from '../target-tenant.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { tenantOfResource } from '../processing/target-tenant.ts';
+import { answerWhenDistributed, decode, distribute } from '../routing/distribution.ts';
+import { isHome } from '../routing/membership.ts';
 import { adoptLimits } from './job-limit.ts';
 import { deleteEverywhere } from './resource-deletion.ts';
 import { adoptSuspensions } from './suspension.ts';

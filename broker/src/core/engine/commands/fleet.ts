@@ -6,18 +6,18 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { settled } from '../../protocol/text-owner.ts';
 import { fleet } from '../../protocol/values/fleet.ts';
 import { DEFAULT_WEIGHT } from '../../protocol/weighted-scores.ts';
-import { definitionsDigest } from '../deployment/stored-deployments.ts';
+import { definitionsDigest } from '../bpmn/deployment/stored-deployments.ts';
 import { changeFleet, storeFleet } from '../fleet/change.ts';
 import { activated, drained, type EntryChange, lost, promoted, refuseRemoval, relocated, updated } from '../fleet/list-changes.ts';
-import { clusterIdOf, FORCED_SKIP, isHome, partKeys, refuseDecision, timelineOf } from '../fleet/membership.ts';
+import { rememberReleased } from '../fleet/move/released.ts';
 import { following, withNextWeights } from '../fleet/next-list.ts';
 import { furthestOf, keepSchedule, scheduleOf } from '../fleet/schedule-copy.ts';
 import { giveUpHome, takeHome } from '../fleet/succession.ts';
-import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../lifecycle/distribution.ts';
-import { endedPairings } from '../lifecycle/pairing.ts';
-import { hasOldShare, refuseTooSmall, termsOf } from '../limits/fleet-share.ts';
-import { rememberReleased } from '../move/released.ts';
-import type { Processing, Processor, Processors } from '../processing.ts';
+import { hasOldShare, refuseTooSmall, termsOf } from '../jobs/limits/fleet-share.ts';
+import type { Processing, Processor, Processors } from '../processing/processing.ts';
+import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../routing/distribution.ts';
+import { clusterIdOf, FORCED_SKIP, isHome, partKeys, refuseDecision, timelineOf } from '../routing/membership.ts';
+import { endedPairings } from '../routing/pairing.ts';
 import { renewLimits } from './job-limit.ts';
 
 type Command = RecordOf<'FLEET'>;

@@ -2,13 +2,13 @@
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
-import { decode } from '../lifecycle/distribution.ts';
-import { contextOf } from '../lifecycle/element-context.ts';
-import { announceJob } from '../lifecycle/jobs.ts';
-import { publishFromElement } from '../lifecycle/messages.ts';
-import { canTrigger, triggerEvent } from '../lifecycle/trigger.ts';
-import type { Processing, Processors } from '../processing.ts';
-import { suspensionOf } from '../suspension/holding.ts';
+import { canTrigger, triggerEvent } from '../bpmn/lifecycle/trigger.ts';
+import { publishFromElement } from '../bpmn/messages/messages.ts';
+import { suspensionOf } from '../bpmn/suspension/holding.ts';
+import { announceJob } from '../jobs/jobs.ts';
+import { contextOf } from '../processing/element-context.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { decode } from '../routing/distribution.ts';
 
 type Held = Value<'HELD_COMMAND'>;
 

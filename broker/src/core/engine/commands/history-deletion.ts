@@ -1,6 +1,7 @@
 /** Processor of HISTORY_DELETION. The gateway has checked in the history that the instance has ended, and what the caller may erase. */
-import { dropFailedRun } from '../enqueue/failed-runs.ts';
-import type { Processors } from '../processing.ts';
+
+import type { Processors } from '../processing/processing.ts';
+import { dropFailedRun } from '../runs/failed-runs.ts';
 
 export const historyDeletionCommands: Processors<'HISTORY_DELETION'> = {
   DELETE(p, { value }) {

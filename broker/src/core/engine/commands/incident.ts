@@ -3,11 +3,11 @@
  */
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { retryAdHocJob } from '../lifecycle/ad-hoc.ts';
-import { contextOf } from '../lifecycle/element-context.ts';
-import { announceJob } from '../lifecycle/jobs.ts';
-import { queueNextBatch } from '../lifecycle/start.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { retryAdHocJob } from '../bpmn/lifecycle/ad-hoc.ts';
+import { queueNextBatch } from '../bpmn/lifecycle/start.ts';
+import { announceJob } from '../jobs/jobs.ts';
+import { contextOf } from '../processing/element-context.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
 
 export const incidentCommands: Processors<'INCIDENT'> = { RESOLVE: resolveIncident };
 

@@ -1,18 +1,18 @@
-/** Processors of limits and their permits. See the README of `../limits`. */
+/** Processors of limits and their permits. See the README of `../jobs/limits`. */
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { DIVIDED_LIMITS_LEVEL, jobLimit, LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
-import { isHome } from '../fleet/membership.ts';
-import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
-import { adopt, returnDue, takeGrants, unusedStarts } from '../limits/borrower.ts';
-import { answerBorrower, tellBorrowers, tellLender } from '../limits/exchange.ts';
-import { type LimitTerms, refuseTooSmall, shareOf, termsOf } from '../limits/fleet-share.ts';
-import { assignBuckets, compileKey } from '../limits/job-keys.ts';
-import { lendDue } from '../limits/lender.ts';
-import { limitUse } from '../limits/limit-use.ts';
-import { receiveNotes, repeatNotes } from '../limits/link.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { adopt, returnDue, takeGrants, unusedStarts } from '../jobs/limits/borrower.ts';
+import { answerBorrower, tellBorrowers, tellLender } from '../jobs/limits/exchange.ts';
+import { type LimitTerms, refuseTooSmall, shareOf, termsOf } from '../jobs/limits/fleet-share.ts';
+import { assignBuckets, compileKey } from '../jobs/limits/job-keys.ts';
+import { lendDue } from '../jobs/limits/lender.ts';
+import { limitUse } from '../jobs/limits/limit-use.ts';
+import { receiveNotes, repeatNotes } from '../jobs/limits/link.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../routing/distribution.ts';
+import { isHome } from '../routing/membership.ts';
 import type { Limit } from '../state/job-limits.ts';
 import { intervalUsOf } from '../state/permit-pools.ts';
 

@@ -1,8 +1,8 @@
 /** Processor of JOB_PROGRESS: lets the report of the present attempt pass to the history. A suspension does not hold it. */
 import { wireKey } from '../../protocol/key.ts';
 import { rejection } from '../../protocol/record.ts';
-import { lastAttempt } from '../lifecycle/attempt-numbers.ts';
-import type { Processors } from '../processing.ts';
+import { lastAttempt } from '../jobs/attempt-numbers.ts';
+import type { Processors } from '../processing/processing.ts';
 
 export const jobProgressCommands: Processors<'JOB_PROGRESS'> = {
   REPORT(p, { key, value }) {

@@ -1,18 +1,18 @@
-/** Opens the call of a job or a process in a journal. `lifecycle/journal-calls.ts` has its end. */
+/** Opens the call of a job or a process in a journal. `journal/calls.ts` has its end. */
 
 import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { runTagProblem } from '../../protocol/tags.ts';
 import { keptEntry, type NewEntry } from '../../protocol/values/journal.ts';
-import { continueJournal } from '../enqueue/continued-journal.ts';
-import { type KeptChild, takeKeptChild } from '../enqueue/kept-children.ts';
-import { jobDefinitionWithId, startJob } from '../enqueue/start-job.ts';
-import type { ElementContext } from '../lifecycle/element-context.ts';
-import { sizeProblem } from '../lifecycle/instance-limits.ts';
-import { noneStartOf, startProcess } from '../lifecycle/start.ts';
-import { openTimer } from '../lifecycle/subscription-kinds.ts';
-import { inheritVariable, setLocal } from '../lifecycle/variables.ts';
-import type { Processing } from '../processing.ts';
+import { noneStartOf, startProcess } from '../bpmn/lifecycle/start.ts';
+import type { ElementContext } from '../processing/element-context.ts';
+import { sizeProblem } from '../processing/instance-limits.ts';
+import type { Processing } from '../processing/processing.ts';
+import { inheritVariable, setLocal } from '../processing/variables.ts';
+import { openTimer } from '../routing/subscription-kinds.ts';
+import { continueJournal } from '../runs/continued-journal.ts';
+import { type KeptChild, takeKeptChild } from '../runs/kept-children.ts';
+import { jobDefinitionWithId, startJob } from '../runs/start-job.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { Entry } from '../state/journals.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import type { Processing } from '../processing.ts';
-import { suspensionOf } from '../suspension/holding.ts';
+import { suspensionOf } from '../bpmn/suspension/holding.ts';
+import type { Processing } from '../processing/processing.ts';
 
 /** Of one partition. */
 const STAYS_MAX = 10_000;

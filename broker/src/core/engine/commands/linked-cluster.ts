@@ -5,10 +5,11 @@ import { holdOfDelivery } from '../../protocol/legacy-holds.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { ownerOf } from '../../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
-import { changeHold, receiveHold } from '../enqueue/holds.ts';
-import { clusterIdOf } from '../fleet/membership.ts';
-import { sentTimes } from '../lifecycle/early-messages.ts';
-import { startElsewhere, startInCluster, takesStart } from '../lifecycle/event-starts.ts';
+import { startElsewhere, startInCluster, takesStart } from '../bpmn/messages/event-starts.ts';
+import { expireMessage, handOverNext } from '../bpmn/messages/messages.ts';
+import { continueWith } from '../fleet/linked-clusters.ts';
+import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
+import { sentTimes } from '../routing/early-messages.ts';
 import {
   dispatchMessage,
   endQuestion,
@@ -17,13 +18,12 @@ import {
   repeatDelivery,
   sendNextDelivery,
   stopAsking,
-} from '../lifecycle/fleet-deliveries.ts';
-import { continueWith } from '../lifecycle/linked-clusters.ts';
-import { expireMessage, handOverNext } from '../lifecycle/messages.ts';
-import { isOfPairing } from '../lifecycle/pairing.ts';
-import { takesHere } from '../lifecycle/places.ts';
-import { decides, partitionOf } from '../lifecycle/routing.ts';
-import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
+} from '../routing/fleet-deliveries.ts';
+import { clusterIdOf } from '../routing/membership.ts';
+import { isOfPairing } from '../routing/pairing.ts';
+import { takesHere } from '../routing/places.ts';
+import { decides, partitionOf } from '../routing/routing.ts';
+import { changeHold, receiveHold } from '../runs/holds.ts';
 import { bufferMoved, moveBuffer } from './buffer-move.ts';
 import { bufferMessage } from './message.ts';
 

@@ -4,13 +4,13 @@
  */
 import { verdict } from '../../protocol/claim.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { refuseCreate } from '../fleet/membership.ts';
-import { answerRepeat, answerStartedInstance, notCorrelatedText } from '../lifecycle/answers.ts';
-import { hasStartLock, isDraining, processesStartedBy, refuseMessage, refuseOtherPlace, startsHere } from '../lifecycle/claims.ts';
-import { expireMessage, offerToStartEvents, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
-import { redirectMessage } from '../lifecycle/routing.ts';
-import type { Processing, Processors } from '../processing.ts';
-import { refuseForFullQueue } from '../suspension/full-queues.ts';
+import { expireMessage, offerToStartEvents, offerToSubscriptions, sendOffer } from '../bpmn/messages/messages.ts';
+import { refuseForFullQueue } from '../bpmn/suspension/full-queues.ts';
+import { answerRepeat, answerStartedInstance, notCorrelatedText } from '../processing/answers.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { hasStartLock, isDraining, processesStartedBy, refuseMessage, refuseOtherPlace, startsHere } from '../routing/claims.ts';
+import { refuseCreate } from '../routing/membership.ts';
+import { redirectMessage } from '../routing/routing.ts';
 
 export const messageCorrelationCommands: Processors<'MESSAGE_CORRELATION'> = { CORRELATE: correlate };
 

@@ -3,9 +3,9 @@
  */
 import { counterOfKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
-import { sendRelease, startNext } from '../lifecycle/messages.ts';
-import { forward } from '../lifecycle/routing.ts';
-import { type Processors, partitionIdOf } from '../processing.ts';
+import { sendRelease, startNext } from '../bpmn/messages/messages.ts';
+import { type Processors, partitionIdOf } from '../processing/processing.ts';
+import { forward } from '../routing/routing.ts';
 
 export const messageStartLockCommands: Processors<'MESSAGE_START_LOCK'> = {
   /** A repeated release starts nothing more: what could start then has started at once. */

@@ -1,8 +1,8 @@
 /** Processors of MESSAGE_TRANSFER and FORWARDED_COMMAND: what partitions send each other after a change of the routing. */
 import { rejection } from '../../protocol/record.ts';
-import { continueTransfer, sliceTaken, takeSlice } from '../lifecycle/message-transfer.ts';
-import { receiveForwarded } from '../lifecycle/routing.ts';
-import type { Processors } from '../processing.ts';
+import { continueTransfer, sliceTaken, takeSlice } from '../fleet/message-transfer.ts';
+import type { Processors } from '../processing/processing.ts';
+import { receiveForwarded } from '../routing/routing.ts';
 
 export const messageTransferCommands: Processors<'MESSAGE_TRANSFER'> = {
   CONTINUE(p) {

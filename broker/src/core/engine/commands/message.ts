@@ -5,10 +5,6 @@ import { holdOfMessage, isHeldId } from '../../protocol/legacy-holds.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { EARLY_MS, LEAVING } from '../../protocol/values/message.ts';
-import { answerRepeat } from '../lifecycle/answers.ts';
-import { refuseMessage } from '../lifecycle/claims.ts';
-import { isEarly, timeToSend } from '../lifecycle/early-messages.ts';
-import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import {
   expireMessage,
   expireTaken,
@@ -18,11 +14,15 @@ import {
   sendMessage,
   sendOffer,
   waitsForTurn,
-} from '../lifecycle/messages.ts';
-import { takesHere } from '../lifecycle/places.ts';
-import { decides, forward, redirectMessage } from '../lifecycle/routing.ts';
-import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
-import { refuseForFullQueue } from '../suspension/full-queues.ts';
+} from '../bpmn/messages/messages.ts';
+import { refuseForFullQueue } from '../bpmn/suspension/full-queues.ts';
+import { answerRepeat } from '../processing/answers.ts';
+import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
+import { refuseMessage } from '../routing/claims.ts';
+import { isEarly, timeToSend } from '../routing/early-messages.ts';
+import { dispatchMessage } from '../routing/fleet-deliveries.ts';
+import { takesHere } from '../routing/places.ts';
+import { decides, forward, redirectMessage } from '../routing/routing.ts';
 
 /** Longest time for which a message without a time to live waits for its turn, in milliseconds. */
 const TURN_MS_MAX = 120_000;

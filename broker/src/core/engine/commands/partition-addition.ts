@@ -7,9 +7,9 @@
 import { PARTITIONS_PER_CLUSTER } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { valueTypes } from '../../protocol/value-types.ts';
-import { definitionKeys, nextDeployment } from '../deployment/stored-deployments.ts';
-import { acknowledge, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { definitionKeys, nextDeployment } from '../bpmn/deployment/stored-deployments.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { acknowledge, distribute, distributeAfter, isProcessedDistribution } from '../routing/distribution.ts';
 import { copyLimits, renewLimits } from './job-limit.ts';
 import { raiseLevel } from './partition.ts';
 import { skipDeletedKeys } from './partition-removal.ts';

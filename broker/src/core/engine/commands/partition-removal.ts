@@ -1,13 +1,13 @@
 /**
  * Processors of PARTITION_REMOVAL. The leader of the deployment partition gives CLOSE and DELETE when the reports of all
- * partitions allow it; see `../removal-report.ts`.
+ * partitions allow it; see `../fleet/removal-report.ts`.
  */
 import type { EventIntent } from '../../protocol/command-intents.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { valueTypes } from '../../protocol/value-types.ts';
-import { acknowledge, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
-import type { Processing, Processor, Processors } from '../processing.ts';
-import { removalProblem } from '../removal-report.ts';
+import { removalProblem } from '../fleet/removal-report.ts';
+import type { Processing, Processor, Processors } from '../processing/processing.ts';
+import { acknowledge, distribute, distributeAfter, isProcessedDistribution } from '../routing/distribution.ts';
 import { renewLimits } from './job-limit.ts';
 import { changeRouting } from './routing.ts';
 

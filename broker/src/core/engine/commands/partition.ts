@@ -5,8 +5,8 @@
 import { rangeText } from '../../protocol/levels.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { partition } from '../../protocol/values/partition.ts';
-import { acknowledge, answerWhenDistributed, distribute } from '../lifecycle/distribution.ts';
-import type { Processing, Processors } from '../processing.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { acknowledge, answerWhenDistributed, distribute } from '../routing/distribution.ts';
 
 type Command = RecordOf<'PARTITION'>;
 

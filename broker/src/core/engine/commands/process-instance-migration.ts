@@ -7,16 +7,16 @@ import type { ExecutableElement } from '../../model/executable.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { isInLine } from '../enqueue/lines.ts';
-import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
-import { recheckJoins } from '../lifecycle/joins.ts';
-import { leaveLock } from '../lifecycle/messages.ts';
-import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
-import { holdMigratedId, releaseBusinessId } from '../lifecycle/stray-instances.ts';
-import { migrateElement } from '../migration/element.ts';
-import { refuseEndlessJoin } from '../migration/joins.ts';
-import { type MigrationPlan, planMigration, refuseMigration } from '../migration/plan.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { recheckJoins } from '../bpmn/lifecycle/joins.ts';
+import { deleteProcessWhenUnused } from '../bpmn/lifecycle/process-definition.ts';
+import { leaveLock } from '../bpmn/messages/messages.ts';
+import { migrateElement } from '../bpmn/migration/element.ts';
+import { refuseEndlessJoin } from '../bpmn/migration/joins.ts';
+import { type MigrationPlan, planMigration, refuseMigration } from '../bpmn/migration/plan.ts';
+import { contextOf, type ElementContext } from '../processing/element-context.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { isInLine } from '../runs/sequences.ts';
+import { holdMigratedId, releaseBusinessId } from '../runs/stray-instances.ts';
 
 /**
  * Most element instances of a migration. All are migrated in one step, so an instance with more is

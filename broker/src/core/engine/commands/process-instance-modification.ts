@@ -5,13 +5,13 @@
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { enterElement, isOpenFor } from '../lifecycle/activation.ts';
-import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
-import { terminateElement, terminateQueued } from '../lifecycle/termination.ts';
-import { setLocal } from '../lifecycle/variables.ts';
-import { type Activation, planModification, refuse } from '../modification/instructions.ts';
-import { scopeFor } from '../modification/scopes.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { enterElement, isOpenFor } from '../bpmn/lifecycle/activation.ts';
+import { terminateElement, terminateQueued } from '../bpmn/lifecycle/termination.ts';
+import { type Activation, planModification, refuse } from '../bpmn/modification/instructions.ts';
+import { scopeFor } from '../bpmn/modification/scopes.ts';
+import { contextOf, type ElementContext } from '../processing/element-context.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { setLocal } from '../processing/variables.ts';
 
 export const processInstanceModificationCommands: Processors<'PROCESS_INSTANCE_MODIFICATION'> = { MODIFY: modify };
 

@@ -1,15 +1,15 @@
 /** Processors of PROCESS_INSTANCE: CANCEL comes from clients, all others from the lifecycle. */
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { queueChildren } from '../elements/multi-instance-body.ts';
-import { activateElementCommand } from '../lifecycle/activation.ts';
-import { continueCompensation } from '../lifecycle/compensation.ts';
-import { completeElementCommand } from '../lifecycle/completion.ts';
-import { contextOf } from '../lifecycle/element-context.ts';
-import { completeListenerCommand } from '../lifecycle/listeners.ts';
-import { terminateElement, terminateElementCommand, terminateNextChildren } from '../lifecycle/termination.ts';
-import { releaseStranded } from '../move/source.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { queueChildren } from '../bpmn/elements/multi-instance-body.ts';
+import { activateElementCommand } from '../bpmn/lifecycle/activation.ts';
+import { continueCompensation } from '../bpmn/lifecycle/compensation.ts';
+import { completeElementCommand } from '../bpmn/lifecycle/completion.ts';
+import { completeListenerCommand } from '../bpmn/lifecycle/listeners.ts';
+import { terminateElement, terminateElementCommand, terminateNextChildren } from '../bpmn/lifecycle/termination.ts';
+import { releaseStranded } from '../fleet/move/source.ts';
+import { contextOf } from '../processing/element-context.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
 
 export const processInstanceCommands: Processors<'PROCESS_INSTANCE'> = {
   CANCEL: cancelInstance,

@@ -5,18 +5,18 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
-import { overflowOf, settleEntry, settleIfPutOff } from '../lifecycle/journal.ts';
-import { liveWaitFor, passSubscriptions } from '../lifecycle/journal-waits.ts';
-import { isOfPairing } from '../lifecycle/pairing.ts';
-import { closeSiblings } from '../lifecycle/subscription-copies.ts';
-import { answerOffer, sendSubscription } from '../lifecycle/subscription-kinds.ts';
-import { canTrigger } from '../lifecycle/trigger.ts';
-import { withholdAnswer } from '../move/subscriptions.ts';
-import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
+import { canTrigger } from '../bpmn/lifecycle/trigger.ts';
+import { reportFullQueue } from '../bpmn/suspension/full-queues.ts';
+import { isPreempted, isQueueFull, triggerOrHold } from '../bpmn/suspension/holding.ts';
+import { withholdAnswer } from '../fleet/move/subscriptions.ts';
+import { overflowOf, settleEntry, settleIfPutOff } from '../journal/journal.ts';
+import { liveWaitFor, passSubscriptions } from '../journal/waits.ts';
+import { contextOf, type ElementContext } from '../processing/element-context.ts';
+import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
+import { isOfPairing } from '../routing/pairing.ts';
+import { closeSiblings } from '../routing/subscription-copies.ts';
+import { answerOffer, sendSubscription } from '../routing/subscription-kinds.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
-import { reportFullQueue } from '../suspension/full-queues.ts';
-import { isPreempted, isQueueFull, triggerOrHold } from '../suspension/holding.ts';
 
 type Command = RecordOf<'PROCESS_MESSAGE_SUBSCRIPTION'>;
 

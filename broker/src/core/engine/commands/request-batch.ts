@@ -1,5 +1,5 @@
 /** Processors of REQUEST_BATCH: requests whose time is over are forgotten. */
-import type { Processors } from '../processing.ts';
+import type { Processors } from '../processing/processing.ts';
 
 export const requestBatchCommands: Processors<'REQUEST_BATCH'> = {
   EXPIRE(p, { value }) {

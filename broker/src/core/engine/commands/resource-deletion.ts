@@ -4,12 +4,12 @@
  */
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { isStored } from '../deployment/stored-deployments.ts';
+import { isStored } from '../bpmn/deployment/stored-deployments.ts';
+import { closeStartSubscriptions, deleteProcessWhenUnused, openStartSubscriptions } from '../bpmn/lifecycle/process-definition.ts';
 import { answerWhenCopied, definitionsChanged } from '../fleet/definitions.ts';
-import { refuseDecision } from '../fleet/membership.ts';
-import { acknowledge, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
-import { closeStartSubscriptions, deleteProcessWhenUnused, openStartSubscriptions } from '../lifecycle/process-definition.ts';
-import type { Processing, Processors } from '../processing.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { acknowledge, distribute, isProcessedDistribution } from '../routing/distribution.ts';
+import { refuseDecision } from '../routing/membership.ts';
 
 type Command = RecordOf<'RESOURCE_DELETION'>;
 

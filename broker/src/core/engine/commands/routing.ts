@@ -6,10 +6,10 @@
  */
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { acknowledge, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
-import { beginTransfer } from '../lifecycle/message-transfer.ts';
-import type { Processing, Processors } from '../processing.ts';
-import { isInFleet } from '../removal-report.ts';
+import { beginTransfer } from '../fleet/message-transfer.ts';
+import { isInFleet } from '../fleet/removal-report.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { acknowledge, distribute, isProcessedDistribution } from '../routing/distribution.ts';
 
 type Command = RecordOf<'ROUTING'>;
 

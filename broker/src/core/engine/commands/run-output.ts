@@ -3,10 +3,10 @@ import { wireKey } from '../../protocol/key.ts';
 import { rejection } from '../../protocol/record.ts';
 import { outputHead } from '../../protocol/values/run-output.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
-import { presentWriters, writerOf } from '../events/run-output.ts';
-import { addOutput } from '../output/add-output.ts';
-import { answerOf, follow } from '../output/followers.ts';
-import type { Processing, Processors } from '../processing.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { addOutput } from '../runs/output/add-output.ts';
+import { answerOf, follow } from '../runs/output/followers.ts';
+import { presentWriters, writerOf } from '../state/appliers/run-output.ts';
 import { type OutputRow, outputBytes } from '../state/outputs.ts';
 
 /** Jobs of one process instance that emit at a time. */

@@ -14,15 +14,15 @@ import {
   scheduleAnswer,
   scheduleText,
 } from '../../protocol/values/schedule.ts';
-import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
-import { refuseEra } from '../lifecycle/claims.ts';
-import { redirectMessage } from '../lifecycle/routing.ts';
-import type { Processing, Processor, Processors } from '../processing.ts';
-import { moveSchedule } from '../schedules/moving.ts';
-import { areSchedulesHeld, clusterOfSchedule } from '../schedules/placement.ts';
-import { QUEUED_MAX, ScheduleDraft, WAITING_MAX } from '../schedules/schedule-draft.ts';
-import { definitionOf, startableOf } from '../schedules/start-run.ts';
-import { viewOf } from '../schedules/views.ts';
+import type { Processing, Processor, Processors } from '../processing/processing.ts';
+import { refuseEra } from '../routing/claims.ts';
+import { clusterIdOf, refuseCreate } from '../routing/membership.ts';
+import { redirectMessage } from '../routing/routing.ts';
+import { moveSchedule } from '../runs/schedules/moving.ts';
+import { areSchedulesHeld, clusterOfSchedule } from '../runs/schedules/placement.ts';
+import { QUEUED_MAX, ScheduleDraft, WAITING_MAX } from '../runs/schedules/schedule-draft.ts';
+import { definitionOf, startableOf } from '../runs/schedules/start-run.ts';
+import { viewOf } from '../runs/schedules/views.ts';
 import { nameOfSchedule } from '../state/schedules.ts';
 
 type Answer = Partial<ScheduleAnswer>;

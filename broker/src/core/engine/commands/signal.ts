@@ -7,14 +7,14 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { contextOf } from '../lifecycle/element-context.ts';
-import { spreadStart } from '../lifecycle/event-starts.ts';
-import { relaySignal } from '../lifecycle/fleet-deliveries.ts';
-import { redirectNewWork } from '../lifecycle/routing.ts';
-import { canTrigger } from '../lifecycle/trigger.ts';
-import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
-import { refuseForFullQueue, reportFullQueue } from '../suspension/full-queues.ts';
-import { isQueueFull, triggerOrHold } from '../suspension/holding.ts';
+import { canTrigger } from '../bpmn/lifecycle/trigger.ts';
+import { spreadStart } from '../bpmn/messages/event-starts.ts';
+import { refuseForFullQueue, reportFullQueue } from '../bpmn/suspension/full-queues.ts';
+import { isQueueFull, triggerOrHold } from '../bpmn/suspension/holding.ts';
+import { contextOf } from '../processing/element-context.ts';
+import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
+import { relaySignal } from '../routing/fleet-deliveries.ts';
+import { redirectNewWork } from '../routing/routing.ts';
 
 type Command = RecordOf<'SIGNAL'>;
 

@@ -5,13 +5,13 @@ import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { maxFor, type SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { suspensionOf } from '../bpmn/suspension/holding.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
-import { isHome } from '../fleet/membership.ts';
-import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
-import type { Processing, Processors } from '../processing.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../routing/distribution.ts';
+import { isHome } from '../routing/membership.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { instanceSuspensionId, suspensionId } from '../state/suspensions.ts';
-import { suspensionOf } from '../suspension/holding.ts';
 
 /** Suspended processes and job types. A new partition is told all of them in one step. */
 const NAMED_SUSPENSIONS: SharedLimit = { sharedMax: 1_000, tenantShare: 10, totalMax: 2_000 };

@@ -1,7 +1,7 @@
 /** Processors of TIMELINE: the causes of commands of other partitions, the end of the pause after a restore, and planned promotions. */
 import { rejection } from '../../protocol/record.ts';
 import { UNTIL_RESUME } from '../../protocol/values/timeline.ts';
-import type { Processors } from '../processing.ts';
+import type { Processors } from '../processing/processing.ts';
 
 export const timelineCommands: Processors<'TIMELINE'> = {
   NOTE_CAUSES(p, { value }) {

@@ -7,12 +7,12 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
-import { canTrigger } from '../lifecycle/trigger.ts';
-import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
-import { beginTransition, changeUserTask, continueUserTask, denyTransition } from '../lifecycle/user-tasks.ts';
-import type { Processing, Processors } from '../processing.ts';
-import { refuseUnsealing } from '../sealed-variables.ts';
+import { canTrigger } from '../bpmn/lifecycle/trigger.ts';
+import { PRIORITY_MAX } from '../bpmn/lifecycle/user-task-plan.ts';
+import { beginTransition, changeUserTask, continueUserTask, denyTransition } from '../bpmn/lifecycle/user-tasks.ts';
+import { contextOf, type ElementContext } from '../processing/element-context.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { refuseUnsealing } from '../processing/sealed-variables.ts';
 
 type Command = RecordOf<'USER_TASK'>;
 type TaskValue = Value<'USER_TASK'>;

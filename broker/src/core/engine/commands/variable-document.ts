@@ -1,12 +1,12 @@
 /** Processor of VARIABLE_DOCUMENT UPDATE: a client sets variables of a scope. */
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { contextOf } from '../lifecycle/element-context.ts';
-import { bytesProblem } from '../lifecycle/instance-limits.ts';
-import { updateVariables } from '../lifecycle/user-tasks.ts';
-import { nestedScopes, setDocument } from '../lifecycle/variables.ts';
-import type { Processing, Processors } from '../processing.ts';
-import { refuseUnsealing } from '../sealed-variables.ts';
+import { updateVariables } from '../bpmn/lifecycle/user-tasks.ts';
+import { contextOf } from '../processing/element-context.ts';
+import { bytesProblem } from '../processing/instance-limits.ts';
+import type { Processing, Processors } from '../processing/processing.ts';
+import { refuseUnsealing } from '../processing/sealed-variables.ts';
+import { nestedScopes, setDocument } from '../processing/variables.ts';
 
 export const variableDocumentCommands: Processors<'VARIABLE_DOCUMENT'> = { UPDATE: updateDocument };
 

@@ -3,10 +3,10 @@
 import { type RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { fleet } from '../../protocol/values/fleet.ts';
-import { distribute } from '../lifecycle/distribution.ts';
-import { followFleet } from '../lifecycle/linked-clusters.ts';
-import type { Processing } from '../processing.ts';
-import { timelineOf } from './membership.ts';
+import type { Processing } from '../processing/processing.ts';
+import { distribute } from '../routing/distribution.ts';
+import { timelineOf } from '../routing/membership.ts';
+import { followFleet } from './linked-clusters.ts';
 
 /** On the deployment partition: changes some members, on all partitions. Returns the event. */
 export function changeFleet(p: Processing, changes: Partial<Value<'FLEET'>>): RecordOf<'FLEET'> {

@@ -2,8 +2,8 @@
 import { isLinked } from '../../protocol/fleet-list.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
-import { answerWhenDistributed } from '../lifecycle/distribution.ts';
-import type { Processing } from '../processing.ts';
+import type { Processing } from '../processing/processing.ts';
+import { answerWhenDistributed } from '../routing/distribution.ts';
 import { changeFleet } from './change.ts';
 
 /** A deployment is answered after this time even if a cluster lacks it. By then, every proxy knows which one does. Milliseconds. */

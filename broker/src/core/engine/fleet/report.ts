@@ -1,15 +1,15 @@
 /** What one partition adds to the report of its cluster. It only reads the state, and travels between brokers as JSON. */
 
 import type { Value } from '../../protocol/value-types.ts';
-import { definitionKeys, definitionsDigest } from '../deployment/stored-deployments.ts';
-import { MessagesLeft, type MessagesReport } from '../messages-left.ts';
-import { type Arrival, arrivalsOf, releasedMovesOf } from '../move/released.ts';
-import type { EngineConfig } from '../processing.ts';
-import { instanceCount } from '../removal-report.ts';
+import { definitionKeys, definitionsDigest } from '../bpmn/deployment/stored-deployments.ts';
+import type { EngineConfig } from '../processing/processing.ts';
+import { timelineOf } from '../routing/membership.ts';
 import { nameOfSchedule } from '../state/schedules.ts';
 import type { State } from '../state/state.ts';
 import { runningAmong, withinLimits } from './business-ids.ts';
-import { timelineOf } from './membership.ts';
+import { MessagesLeft, type MessagesReport } from './messages-left.ts';
+import { type Arrival, arrivalsOf, releasedMovesOf } from './move/released.ts';
+import { instanceCount } from './removal-report.ts';
 import { type StartEvent, startEventsOf } from './start-events.ts';
 import { startTimerKeys } from './succession.ts';
 

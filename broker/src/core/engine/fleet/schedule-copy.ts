@@ -1,7 +1,7 @@
 /** How far the timer start events of the home are. The other clusters keep a copy, with which a forced home goes on. */
 import type { Value } from '../../protocol/value-types.ts';
-import type { StartTimer } from '../lifecycle/start-schedule.ts';
-import type { Processing } from '../processing.ts';
+import type { StartTimer } from '../bpmn/lifecycle/start-schedule.ts';
+import type { Processing } from '../processing/processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { State } from '../state/state.ts';
 

@@ -1,8 +1,8 @@
 /** What goes from one home to the next: the timer start events, and the version numbers that must not be used again. */
 import type { Value } from '../../protocol/value-types.ts';
-import { continueTimer, openTimer } from '../lifecycle/process-definition.ts';
-import { formerTimers } from '../lifecycle/start-schedule.ts';
-import type { Processing } from '../processing.ts';
+import { continueTimer, openTimer } from '../bpmn/lifecycle/process-definition.ts';
+import { formerTimers } from '../bpmn/lifecycle/start-schedule.ts';
+import type { Processing } from '../processing/processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { State } from '../state/state.ts';
 import { tenantNames } from '../state/tenant-names.ts';

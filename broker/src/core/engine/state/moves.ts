@@ -48,7 +48,7 @@ export class Moves {
   readonly due: ResendIndex<DepartureRow>;
   /** By root instance. A row stays while the instance lives here, or while its keys are forwarded. */
   readonly formerKeys: Table<number, FormerKeysRow>;
-  /** By the wire key of the move. See `move/released.ts`. */
+  /** By the wire key of the move. See `fleet/move/released.ts`. */
   readonly released: Table<string, { readonly sinceMs: number }>;
   /** ARRIVED without its rows, or DECLINED, by the wire key of the move. */
   readonly #verdicts: Table<string, { readonly value: Move }>;

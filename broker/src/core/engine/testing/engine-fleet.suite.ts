@@ -10,7 +10,7 @@ import type { AnyCommand, AnyRecord } from '../../protocol/record.ts';
 import { redirectedTo } from '../../protocol/redirection.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import { clusterEntry, clusterList } from '../../protocol/values/fleet.ts';
-import { definitionsDigest } from '../deployment/stored-deployments.ts';
+import { definitionsDigest } from '../bpmn/deployment/stored-deployments.ts';
 import { Engine } from '../engine.ts';
 import { following } from '../fleet/next-list.ts';
 

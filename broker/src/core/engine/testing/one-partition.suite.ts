@@ -3,8 +3,8 @@ import { expect } from 'vitest';
 import type { AnyCommand, AnyRecord } from '../../protocol/record.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { Engine } from '../engine.ts';
-import type { EngineConfig } from '../processing.ts';
-import type { Step } from '../step.ts';
+import type { EngineConfig } from '../processing/processing.ts';
+import type { Step } from '../processing/step.ts';
 
 const config: EngineConfig = {
   partitionId: 1,

@@ -1,6 +1,6 @@
 /** Raises a partition with the data of an old release to the lowest feature level at which this build processes commands. */
 import { raiseLevel } from '../commands/partition.ts';
-import type { Processing } from '../processing.ts';
+import type { Processing } from '../processing/processing.ts';
 
 /** Far more keys than the commands that a leader can leave without events may use. */
 export const SKIPPED_KEYS = 2 ** 32;

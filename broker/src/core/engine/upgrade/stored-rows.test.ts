@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { encodeRecord } from '../../protocol/record-codec.ts';
 import { valueTypes } from '../../protocol/value-types.ts';
 import { State } from '../state/state.ts';
+import { definitionRecords, instanceRecords, pageRecords } from '../state/state-records.ts';
 import { TABLES } from '../state/tables.ts';
-import { definitionRecords, instanceRecords, pageRecords } from '../state-records.ts';
 import { completeRow } from './stored-rows.ts';
 
 const moment = { position: 1, timestampMs: 0 };

@@ -1,4 +1,4 @@
-/** Records of the runs that have ended as failed, which the state keeps. `engine/enqueue/README.md` explains them. */
+/** Records of the runs that have ended as failed, which the state keeps. `engine/runs/README.md` explains them. */
 import { type FieldValue, flag, int, key, list, longText, remoteKey, shape, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { jobOptions } from './job-options.ts';

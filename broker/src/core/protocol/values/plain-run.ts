@@ -1,4 +1,4 @@
-/** The two events of a plain run. `engine/enqueue/README.md` explains them. */
+/** The two events of a plain run. `engine/runs/README.md` explains them. */
 import { documentText, type Field, type FieldValue, int, key } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { job } from './job.ts';

@@ -1,4 +1,4 @@
-/** Records of what handlers emit, and of those who follow a run. `engine/output/README.md` explains them. */
+/** Records of what handlers emit, and of those who follow a run. `engine/runs/output/README.md` explains them. */
 import { definitionKey, type FieldValue, flag, int, key, list, longText, remoteKey, shape, since, text, word } from '../field.ts';
 import { hashOf } from '../text-owner.ts';
 import { valueType } from '../value-type.ts';
@@ -19,7 +19,7 @@ export const isDiscard = ({ name }: OutputItem): boolean => name === '';
 /** As `closedBy`: a replay would emit the part again. */
 export const OPEN = 0;
 
-/** See `engine/output/parts.ts`. `step` is the hash of its name, and `closedBy` that of the entry because of which a replay skips it. */
+/** See `engine/state/output-parts.ts`. `step` is the hash of its name, and `closedBy` that of the entry because of which a replay skips it. */
 const outputPart = shape({ jobKey: key(), step: int(), execution: int(), number: int(), closedBy: int(OPEN) });
 export type OutputPart = FieldValue<typeof outputPart>;
 

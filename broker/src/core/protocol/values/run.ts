@@ -1,4 +1,4 @@
-/** Records of runs. `engine/enqueue/README.md` explains them. */
+/** Records of runs. `engine/runs/README.md` explains them. */
 
 import {
   definitionKey,

@@ -1,4 +1,4 @@
-/** Records of schedules. `engine/schedules/README.md` explains them. Times are milliseconds since 1970. */
+/** Records of schedules. `engine/runs/schedules/README.md` explains them. Times are milliseconds since 1970. */
 import {
   documentText,
   type Field,

@@ -1,6 +1,6 @@
 /** An engine with journals, and its history. For tests only. */
 import { onTestFinished } from 'vitest';
-import { definitionRecords, instanceRecords } from '../../../core/engine/state-records.ts';
+import { definitionRecords, instanceRecords } from '../../../core/engine/state/state-records.ts';
 import { asChild, JournalCluster, ONE_TASK } from '../../../core/engine/testing/journal.suite.ts';
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';

@@ -12,7 +12,7 @@ import { answered, directReadModel, type SqlBug } from '../../../../../test/hist
 import type { World } from '../../../../../test/history/plain-evaluator.ts';
 import { fieldsWithOperators, RandomFilters } from '../../../../../test/history/random-filters.ts';
 import { JSON_TEXTS } from '../../../../../test/history/random-rows.ts';
-import { definitionRecords, instanceRecords } from '../../../core/engine/state-records.ts';
+import { definitionRecords, instanceRecords } from '../../../core/engine/state/state-records.ts';
 import { documentOf } from '../../../core/protocol/document.ts';
 import { expandRecord } from '../../../core/protocol/expand-record.ts';
 import { wireKey } from '../../../core/protocol/key.ts';

@@ -1,7 +1,7 @@
 /** Upgrades of the history wait for the feature level. */
 import { expect, test } from 'vitest';
 import type { Engine } from '../../../core/engine/engine.ts';
-import { definitionRecords } from '../../../core/engine/state-records.ts';
+import { definitionRecords } from '../../../core/engine/state/state-records.ts';
 import { EngineCluster } from '../../../core/engine/testing/engine-cluster.suite.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import { featureLevels } from '../../../core/protocol/levels.ts';

@@ -1,5 +1,5 @@
 /** Builds the state of a partition at its cut: it pastes the base, and applies the events behind it. Nothing is processed again. */
-import type { EngineConfig } from '../../../core/engine/processing.ts';
+import type { EngineConfig } from '../../../core/engine/processing/processing.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import type { RowChange } from '../../../core/engine/state/table.ts';
 import { BatchReader } from '../../../core/protocol/batch-codec.ts';

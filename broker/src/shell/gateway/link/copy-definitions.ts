@@ -3,8 +3,8 @@
  * that is down, and one that joins, returns or was restored needs no other way.
  */
 
-import { definitionKeys, definitionsDigest, nextDeployment } from '../../../core/engine/deployment/stored-deployments.ts';
-import { type LimitTerms, termsOf } from '../../../core/engine/limits/fleet-share.ts';
+import { definitionKeys, definitionsDigest, nextDeployment } from '../../../core/engine/bpmn/deployment/stored-deployments.ts';
+import { type LimitTerms, termsOf } from '../../../core/engine/jobs/limits/fleet-share.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import { ByteWriter } from '../../../core/protocol/bytes.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';

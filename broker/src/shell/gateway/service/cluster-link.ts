@@ -1,7 +1,7 @@
 /** What the operations of a broker need of the link to the other clusters of its fleet. `link/` implements it. */
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import type { Arrival } from '../../../core/engine/fleet/move/released.ts';
 import type { PartitionReport, ReportDetails } from '../../../core/engine/fleet/report.ts';
-import type { Arrival } from '../../../core/engine/move/released.ts';
 import type { FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { PlaceFindings } from '../../../core/protocol/message-places.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';

@@ -1,6 +1,6 @@
 /** What is under way in a partition. It reads every job in memory, so it is only for tests. */
 import type { Engine } from '../../../core/engine/engine.ts';
-import { offeredJobs } from '../../../core/engine/limits/job-selection.ts';
+import { offeredJobs } from '../../../core/engine/jobs/limits/job-selection.ts';
 
 /** A job that a worker has, or could get now. */
 export interface ActiveJob {

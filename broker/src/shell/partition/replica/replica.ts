@@ -3,9 +3,9 @@
  * leads, it applies the log. When this broker leads, a {@link PartitionLoop} processes commands on the same state.
  */
 
-import { failedRunBytesMax } from '../../../core/engine/enqueue/failed-runs.ts';
-import { offeredJobs } from '../../../core/engine/limits/job-selection.ts';
-import { limitUse } from '../../../core/engine/limits/limit-use.ts';
+import { offeredJobs } from '../../../core/engine/jobs/limits/job-selection.ts';
+import { limitUse } from '../../../core/engine/jobs/limits/limit-use.ts';
+import { failedRunBytesMax } from '../../../core/engine/runs/failed-runs.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import type { DiskState } from '../../../core/membership/properties.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';

@@ -1,6 +1,6 @@
 /** Projects process instances, their elements, variables and incidents. */
 
-import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/events/job.ts';
+import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/state/appliers/job.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';

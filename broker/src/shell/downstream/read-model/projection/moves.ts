@@ -1,5 +1,5 @@
 /** Projects moves. The history stays at the source, that of the target begins with the state, and each names the other key. */
-import { arrivedRecords } from '../../../../core/engine/state-records.ts';
+import { arrivedRecords } from '../../../../core/engine/state/state-records.ts';
 import type { AnyRecord, RecordOf } from '../../../../core/protocol/record.ts';
 import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';

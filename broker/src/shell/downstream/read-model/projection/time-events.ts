@@ -1,5 +1,5 @@
 /** What the events of the log add to the sums over time. A snapshot adds nothing: it does not say when things happened. */
-import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/events/job.ts';
+import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/state/appliers/job.ts';
 import type { AnyRecord, RecordOf } from '../../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { EFFECTS } from '../time-sums/stopwatches.ts';

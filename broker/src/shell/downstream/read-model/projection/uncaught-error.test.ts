@@ -1,6 +1,6 @@
 /** A job whose error nobody catches, as the history shows it: workers get it again once its incident is resolved. */
 import { expect, test } from 'vitest';
-import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/events/job.ts';
+import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/state/appliers/job.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { JOB_STATES } from '../collections.ts';

@@ -1,6 +1,6 @@
 /** An operation with more items than one key has room for. */
 import { expect, test } from 'vitest';
-import { applyEvent } from '../../../../core/engine/events/index.ts';
+import { applyEvent } from '../../../../core/engine/state/appliers/index.ts';
 import { State } from '../../../../core/engine/state/state.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { BATCH_ITEMS_MAX, batchOperation } from '../../../../core/protocol/values/batch-operation.ts';

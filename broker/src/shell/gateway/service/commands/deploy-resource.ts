@@ -1,7 +1,7 @@
 /** DeployResource: deploys processes, decisions and forms, all or none. */
 
 import { type Deployment, DeployResourceRequest, DeployResourceResponse } from '@millrace/proto/gateway';
-import { evidentMistakes } from '../../../../core/engine/deployment/strict-deployment.ts';
+import { evidentMistakes } from '../../../../core/engine/bpmn/deployment/strict-deployment.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';

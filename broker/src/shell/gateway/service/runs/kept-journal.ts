@@ -1,7 +1,7 @@
 /** What the retry of a run that has ended takes over: entries, outcomes and messages. */
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
-import { keepsChildrenOf } from '../../../../core/engine/enqueue/kept-children.ts';
-import { isNamed, keptEntries, type Retried } from '../../../../core/engine/enqueue/kept-entries.ts';
+import { keepsChildrenOf } from '../../../../core/engine/runs/kept-children.ts';
+import { isNamed, keptEntries, type Retried } from '../../../../core/engine/runs/kept-entries.ts';
 import { hasForm, markOf } from '../../../../core/protocol/entry-values.ts';
 import { outcomeMarks } from '../../../../core/protocol/kept-child.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';

@@ -3,9 +3,10 @@
  * batch, so a worker that waits gets them one commit earlier. A wrong guess costs an activation that
  * finds no job.
  */
+
+import type { Effect } from '../../../../core/engine/processing/step.ts';
 import type { JobRow } from '../../../../core/engine/state/jobs.ts';
 import type { Table } from '../../../../core/engine/state/table.ts';
-import type { Effect } from '../../../../core/engine/step.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 
 /** After so many new entries, the forecast learns anew. That limits what it remembers. */

@@ -1,5 +1,5 @@
 /** Counts how long jobs have waited from their creation until they went to a worker. */
-import { JOURNAL_HEADER } from '../../../../core/engine/lifecycle/job-headers.ts';
+import { JOURNAL_HEADER } from '../../../../core/engine/jobs/job-headers.ts';
 import { LabelSets, labelText } from '../../../platform/label-text.ts';
 import type { ActivatedJob } from '../partition.ts';
 

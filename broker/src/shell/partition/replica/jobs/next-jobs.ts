@@ -1,5 +1,5 @@
 /** Describes the front of a job queue, so that a gateway can compare it with those of other partitions. */
-import { offeredJobs } from '../../../../core/engine/limits/job-selection.ts';
+import { offeredJobs } from '../../../../core/engine/jobs/limits/job-selection.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { JobRun } from '../partition.ts';
 import type { KeyTimes } from './key-times.ts';

@@ -2,7 +2,7 @@
  * Commands between partitions name the position that caused them, and the receiver writes that to its log. With it, a
  * restore finds positions at which no partition has a command that its sender has never sent.
  */
-import type { Effect, Step } from '../../../../core/engine/step.ts';
+import type { Effect, Step } from '../../../../core/engine/processing/step.ts';
 import type { AnyCommand, Cause } from '../../../../core/protocol/record.ts';
 import { timeline } from '../../../../core/protocol/values/timeline.ts';
 

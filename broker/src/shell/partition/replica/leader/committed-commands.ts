@@ -1,8 +1,8 @@
 /** Processes the committed commands of a partition, in the order of the log. */
 
+import type { Effect, Step } from '../../../../core/engine/processing/step.ts';
 import { queueName } from '../../../../core/engine/state/jobs.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
-import type { Effect, Step } from '../../../../core/engine/step.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { type AnyCommand, type AnyRecord, variablesOf } from '../../../../core/protocol/record.ts';
 import { JobForecast } from '../jobs/job-forecast.ts';

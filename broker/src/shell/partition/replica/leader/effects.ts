@@ -1,5 +1,5 @@
 /** Carries out what the engine asks for besides records and answers. */
-import type { Effect } from '../../../../core/engine/step.ts';
+import type { Effect } from '../../../../core/engine/processing/step.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../../../core/protocol/key.ts';
 import type { JobDispatch } from '../jobs/job-dispatch.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';

@@ -2,8 +2,9 @@
  * The partitions that are late with the message subscriptions of this one. The report of the cluster names their clusters, and
  * proxies send those no messages.
  */
-import { clusterIdOf } from '../../../../core/engine/fleet/membership.ts';
+
 import { REPORT_INTERVAL_MS } from '../../../../core/engine/fleet/report.ts';
+import { clusterIdOf } from '../../../../core/engine/routing/membership.ts';
 import { clustersAway } from '../../../../core/protocol/key.ts';
 import type { PartitionLoopParts } from './loop-parts.ts';
 

@@ -1,5 +1,5 @@
 /** Suspends an instance that loops without a wait on a nearly full disk. It would use up the space that its own cancellation needs. */
-import type { Step } from '../../../../core/engine/step.ts';
+import type { Step } from '../../../../core/engine/processing/step.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { instanceSuspension } from '../../../../core/protocol/values/suspension.ts';
 import type { PartitionLoopParts } from './loop-parts.ts';

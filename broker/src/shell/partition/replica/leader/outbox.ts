@@ -3,7 +3,7 @@
  * partitions. They leave at once if every possible successor would process the command alike, and otherwise when its
  * events are committed. See `pin.ts`.
  */
-import type { Effect, EngineAnswer, Step } from '../../../../core/engine/step.ts';
+import type { Effect, EngineAnswer, Step } from '../../../../core/engine/processing/step.ts';
 import type { PartitionLoopParts } from './loop-parts.ts';
 import { SubscriptionWait } from './subscription-wait.ts';
 

@@ -3,8 +3,9 @@
  * until the proxies know that they are not. Otherwise a message that the caller publishes next could overtake them, and end
  * without a receiver.
  */
-import { unconfirmedPartitions } from '../../../../core/engine/lifecycle/subscription-copies.ts';
-import type { Step } from '../../../../core/engine/step.ts';
+
+import type { Step } from '../../../../core/engine/processing/step.ts';
+import { unconfirmedPartitions } from '../../../../core/engine/routing/subscription-copies.ts';
 import type { Cancel } from '../../../platform/timers.ts';
 import { LaggingPartitions, NOTICE_MS } from './lagging-partitions.ts';
 import { count, type PartitionLoopParts } from './loop-parts.ts';

@@ -1,5 +1,5 @@
 /** What a replica consists of, and how its log and its state are opened. */
-import type { EngineConfig } from '../../../../core/engine/processing.ts';
+import type { EngineConfig } from '../../../../core/engine/processing/processing.ts';
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { LEVELS } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';

@@ -6,12 +6,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Engine } from '../../../../core/engine/engine.ts';
-import type { EngineConfig } from '../../../../core/engine/processing.ts';
+import type { EngineConfig } from '../../../../core/engine/processing/processing.ts';
+import type { Step } from '../../../../core/engine/processing/step.ts';
 import type { JobRow } from '../../../../core/engine/state/jobs.ts';
 import { PagedMap } from '../../../../core/engine/state/paged-map.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { TABLES } from '../../../../core/engine/state/tables.ts';
-import type { Step } from '../../../../core/engine/step.ts';
 import { jobResource } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';

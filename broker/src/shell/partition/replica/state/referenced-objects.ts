@@ -1,6 +1,6 @@
 /** Finds the objects of the codec that a state refers to. It reads every row, so a new table or field needs no change here. */
 
-import { objectIdsIn } from '../../../../core/engine/object-references.ts';
+import { objectIdsIn } from '../../../../core/engine/processing/object-references.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { TableName } from '../../../../core/engine/state/tables.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';

@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { runningAmong, withinLimits } from '../../../../core/engine/fleet/business-ids.ts';
 import { searchTextsOfOthers } from '../../../../core/engine/fleet/held-texts.ts';
-import { unconfirmedPartitions } from '../../../../core/engine/lifecycle/subscription-copies.ts';
+import { unconfirmedPartitions } from '../../../../core/engine/routing/subscription-copies.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';

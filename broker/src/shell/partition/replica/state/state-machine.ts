@@ -6,9 +6,9 @@
 
 import { withoutCredentials } from '@millrace/proto/redaction';
 import { Engine } from '../../../../core/engine/engine.ts';
-import type { EngineConfig } from '../../../../core/engine/processing.ts';
+import type { EngineConfig } from '../../../../core/engine/processing/processing.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
-import { definitionRecords, instanceRecords, type Moment, pageRecords, rowRecords } from '../../../../core/engine/state-records.ts';
+import { definitionRecords, instanceRecords, type Moment, pageRecords, rowRecords } from '../../../../core/engine/state/state-records.ts';
 import { BatchReader } from '../../../../core/protocol/batch-codec.ts';
 import { LEVELS, rangeText } from '../../../../core/protocol/levels.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';

@@ -1,6 +1,6 @@
 /** Moves the instances of one partition that this broker leads to the partitions that stay. */
 
-import { instanceCount } from '../../../../../core/engine/removal-report.ts';
+import { instanceCount } from '../../../../../core/engine/fleet/removal-report.ts';
 import { wireKey } from '../../../../../core/protocol/key.ts';
 import { partitionOfMessage } from '../../../../../core/protocol/partition-of-message.ts';
 import { isProblem } from '../../../../../core/protocol/problem.ts';

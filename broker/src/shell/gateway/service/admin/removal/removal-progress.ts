@@ -1,5 +1,5 @@
 /** Decides from the reports of all partitions how far a removal is, and what its next step waits for. */
-import { isInFleet, type RemovalReport } from '../../../../../core/engine/removal-report.ts';
+import { isInFleet, type RemovalReport } from '../../../../../core/engine/fleet/removal-report.ts';
 import type { OpenRemoval } from '../../../../../core/engine/state/partition-removal.ts';
 import type { State } from '../../../../../core/engine/state/state.ts';
 

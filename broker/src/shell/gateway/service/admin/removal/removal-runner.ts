@@ -2,7 +2,7 @@
  * Carries a removal of partitions through. Each broker drains the partitions that it leads, and the leader of partition 1
  * takes the steps. All that counts is in the logs, so the next leader goes on after a crash.
  */
-import { removalProblem, removalReport } from '../../../../../core/engine/removal-report.ts';
+import { removalProblem, removalReport } from '../../../../../core/engine/fleet/removal-report.ts';
 import type { OpenRemoval } from '../../../../../core/engine/state/partition-removal.ts';
 import type { CommandIntent } from '../../../../../core/protocol/command-intents.ts';
 import { partitionNumber } from '../../../../../core/protocol/key.ts';

@@ -1,0 +1,68 @@
+/** Chooses the partition that an instance goes to. */
+import { entryOf, ownersOf } from '../../../protocol/fleet-list.ts';
+import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
+import { hashOf, ownerOf } from '../../../protocol/text-owner.ts';
+import { scheduleText } from '../../../protocol/values/schedule.ts';
+import type { Processing } from '../../processing/processing.ts';
+import { sharedList } from '../../routing/claims.ts';
+import { clusterIdOf } from '../../routing/membership.ts';
+import type { ElementInstanceRow } from '../../state/element-instances.ts';
+import type { Move } from '../../state/moves.ts';
+import { type Obstacle, obstacle } from './obstacles.ts';
+
+type Target = Pick<Move, 'clusterId' | 'partitionId'>;
+
+/** A process instance, or a schedule that moves without one. */
+type Root = Pick<
+  ElementInstanceRow,
+  'key' | 'bpmnProcessId' | 'tenantId' | 'correlationLock' | 'flowScopeKey' | 'parentProcessInstanceKey'
+> & {
+  readonly scheduleText?: string;
+};
+
+export function rootOfMove({ state }: Processing, key: number): Root | undefined {
+  const schedule = state.schedules.table.get(key)?.value;
+  if (schedule === undefined) return state.elements.get(key);
+  const { tenantId, scheduleId, settings } = schedule;
+  const uncalled = { correlationLock: '', flowScopeKey: -1, parentProcessInstanceKey: -1 };
+  return { key, bpmnProcessId: settings.processId, tenantId, ...uncalled, scheduleText: scheduleText(scheduleId) };
+}
+
+/** A business id or a start lock keeps out a second instance only where calls with that text go. */
+export function chooseTarget(p: Processing, root: Root, asked: Target): Target | Obstacle {
+  const ownId = clusterIdOf(p.config);
+  const list = sharedList(p);
+  const text = root.correlationLock || root.scheduleText || p.state.creations.get(root.key)?.value.businessId || '';
+  const holds = (owner: string): Obstacle =>
+    obstacle(
+      'HOLDS_ID',
+      `its ${root.correlationLock === '' ? 'business id' : 'start lock'} '${text}' belongs to ${owner}, and it can run nowhere else until that is drained or removed`,
+    );
+  const others = (list === undefined ? [] : ownersOf(list)).filter((id) => id !== ownId && [-1, id].includes(asked.clusterId));
+  let clusterId = asked.clusterId === ownId ? ownId : anyOf(others, `cluster ${root.key}`);
+  if (clusterId === undefined) {
+    const problem = asked.clusterId < 0 ? 'no other cluster is' : `cluster ${asked.clusterId} is not`;
+    return obstacle('NO_TARGET', `${problem} an active Millrace cluster in a fleet with this one: see 'millrace clusters list'`);
+  }
+  // A partition looks for the texts of other clusters once in an era, and again only after a change of the routing.
+  const isRerouting = p.routing.previousCount !== p.routing.partitionCount;
+  if (list !== undefined && text !== '' && (clusterId !== ownId || (!isRerouting && ownerOf(list, text) !== ownId))) {
+    clusterId = ownerOf(list, text);
+    if (!others.includes(clusterId)) return holds(`cluster ${clusterId}`);
+  }
+  const isOwn = clusterId === ownId;
+  const count = isOwn ? p.routing.partitionCount : (list && entryOf(list, clusterId)?.routedCount) || 1;
+  const ids = Array.from({ length: count }, (_, index) => index + 1).filter(
+    (id) => !(isOwn && id === p.config.partitionId) && [0, id].includes(asked.partitionId),
+  );
+  const partitionId = anyOf(ids, `${root.key} partition`);
+  if (partitionId === undefined)
+    return obstacle('NO_TARGET', `cluster ${clusterId} has the partitions 1 to ${count}: choose one on which the instance is not`);
+  const ownerId = text === '' ? partitionId : partitionOfMessage(text, count);
+  return ids.includes(ownerId) ? { clusterId, partitionId: ownerId } : holds(`partition ${ownerId}`);
+}
+
+/** Spreads instances evenly, and gives a check the same result as the move. The low bits of the hash are weak. */
+function anyOf(ids: readonly number[], seed: string): number | undefined {
+  return ids[(hashOf(seed) >>> 8) % ids.length];
+}

@@ -1,0 +1,68 @@
+/** Gives the rows of an instance keys of the partition that it has come to. */
+import type { Field } from '../../../protocol/field.ts';
+import { withFormOf, withLinksOf } from '../../../protocol/header-keys.ts';
+import { clustersAway, partitionNumber, wireKey } from '../../../protocol/key.ts';
+import { type Value, type ValueTypeName, valueTypes } from '../../../protocol/value-types.ts';
+import { type InstanceRows, instanceRows } from '../../../protocol/values/instance-rows.ts';
+import { JOB_ID_HEADER } from '../../../protocol/values/job.ts';
+import { decode, encode } from '../../routing/distribution.ts';
+import { instanceSuspensionId } from '../../state/suspensions.ts';
+
+type KeyMap = (key: number) => number;
+
+/** The new keys have the order of the old ones, because the engine takes that for the age of rows. */
+export function renumber(rows: InstanceRows, nextKey: () => number): { readonly rows: InstanceRows; readonly newKeyOf: KeyMap } {
+  const used = new Set<number>();
+  mapRows(rows, (key) => {
+    used.add(key);
+    return key;
+  });
+  const newKeys = new Map([...used].sort((one, other) => one - other).map((key) => [key, nextKey()]));
+  const newKeyOf: KeyMap = (key) => newKeys.get(key) ?? -1;
+  return { rows: mapRows(rows, newKeyOf), newKeyOf };
+}
+
+/**
+ * Gives the jobs that move for the first time their key at `source` as the first key of their id. Both ends of a move call it, because the other
+ * one may run an older build.
+ */
+export function withJobIds(rows: InstanceRows, source: number): InstanceRows {
+  const jobs = rows.jobs.map(({ key, state, value }) => {
+    const id = value.customHeaders[JOB_ID_HEADER] ?? String(wireKey(source, key));
+    return { key, state, value: { ...value, customHeaders: { ...value.customHeaders, [JOB_ID_HEADER]: id } } };
+  });
+  return { ...rows, jobs };
+}
+
+/** Lets jobs from the partition `source` name their form and their linked files as the target's cluster does. */
+export function adoptJobs({ jobs }: InstanceRows, source: number, deploymentPartition: number): InstanceRows['jobs'] {
+  const former = partitionNumber(clustersAway(source), 1);
+  return jobs.map(({ key, state, value }) => {
+    const customHeaders = withFormOf(withLinksOf(value.customHeaders, deploymentPartition), deploymentPartition, former);
+    return { key, state, value: { ...value, customHeaders } };
+  });
+}
+
+function mapRows(rows: InstanceRows, map: KeyMap): InstanceRows {
+  const mapped = mapKeys(instanceRows, rows, map) as InstanceRows;
+  return { ...mapped, held: mapped.held.map(({ key, value }) => ({ key, value: mapHeld(value, map) })) };
+}
+
+/** A held command also has keys in a text and in bytes. */
+function mapHeld(held: Value<'HELD_COMMAND'>, map: KeyMap): Value<'HELD_COMMAND'> {
+  const suspended = Number(held.heldBy);
+  const heldBy = held.heldBy === instanceSuspensionId(suspended) ? instanceSuspensionId(map(suspended)) : held.heldBy;
+  if (held.valueType === '') return { ...held, heldBy };
+  const type = held.valueType as ValueTypeName;
+  return { ...held, heldBy, commandValue: encode(type, mapKeys(valueTypes[type].codec, decode(type, held.commandValue), map)) };
+}
+
+function mapKeys({ kind, initial, fields, item }: Field<unknown>, value: unknown, map: KeyMap): unknown {
+  if (value === initial) return value;
+  if (kind === 'key') return map(value as number);
+  if (item !== undefined && Array.isArray(value)) return value.map((entry) => mapKeys(item, entry, map));
+  if (fields === undefined) return value;
+  const mapped: Record<string, unknown> = { ...(value as object) };
+  for (const name in fields) mapped[name] = mapKeys(fields[name] as Field<unknown>, mapped[name], map);
+  return mapped;
+}

@@ -1,0 +1,37 @@
+/** The number of a job's attempt, and the wait that its stored backoff puts between two of them. */
+
+import type { Value } from '../../protocol/value-types.ts';
+import type { Processing } from '../processing/processing.ts';
+import type { JobRow } from '../state/jobs.ts';
+
+type Job = Value<'JOB'>;
+
+/** A wait differs from the doubled one by at most this part of it, so that jobs which failed together do not return together. */
+const JITTER = 0.25;
+
+/** The attempt from which a report or a result comes. A job that waits after a lost lease has the number of its next one. */
+export function lastAttempt({ state, value, givenBack }: JobRow): number {
+  if (state === 'ACTIVATED') return value.attempt;
+  // The deadline of a lost lease stays until the job is postponed. A give-back shows that the next attempt has begun.
+  const isSuspect = value.lostLeases > 0 && givenBack === undefined;
+  return value.deadline >= 0 || isSuspect ? Math.max(1, value.attempt - 1) : value.attempt;
+}
+
+/** The retries of a job, the running attempt included. A run gets all its attempts again when that one has made progress. */
+export function renewedRetries({ retries, attempt, run }: Job): number {
+  return attempt > 1 && run.renewedIn === attempt ? Math.max(retries, run.attempts) : retries;
+}
+
+/** All attempts of a run. One from before feature level 4 knows only those that it has used and has left. */
+export function allAttempts({ enqueuedAt, run, retries, attempt }: Job): number {
+  return enqueuedAt < 0 ? Math.max(1, retries + attempt - 1) : run.attempts;
+}
+
+/** The wait before the attempt with this number, in milliseconds; 0 without a stored backoff. */
+export function storedBackoffMs(p: Processing, { backoffFromMs, backoffToMs, run }: Job, attempt: number): number {
+  if (backoffFromMs <= 0) return 0;
+  const doubledMs = Math.min(backoffToMs, backoffFromMs * 2 ** Math.max(0, attempt - run.renewedIn - 1));
+  const shortestMs = Math.max(backoffFromMs, doubledMs * (1 - JITTER));
+  const longestMs = Math.min(backoffToMs, doubledMs * (1 + JITTER));
+  return Math.round(shortestMs + p.random() * (longestMs - shortestMs));
+}

@@ -1,0 +1,30 @@
+/**
+ * Tells the worker of an HTTP task what its model says. From the variables alone, a worker cannot tell an input from a variable of
+ * the process, nor a placeholder of the model from one that a customer has typed. See docs/reference/worker-protocol.md.
+ */
+import { HTTP_JOB_TYPE } from '../../model/bpmn/secret-references.ts';
+import type { Mapping } from '../../model/executable.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import type { Processing } from '../processing/processing.ts';
+import { INPUTS_HEADER } from './job-headers.ts';
+
+type Job = Value<'JOB'>;
+
+/**
+ * Adds the header to the job of an element. The HTTP worker can serve any job type, so a task with a `url` of its own counts, too,
+ * if its worker is one with fenced attempts. Those of Zeebe get the headers that they expect.
+ */
+export function withInputs(headers: Job['customHeaders'], p: Processing, job: Job, isFenced: boolean): Job['customHeaders'] {
+  const { variables } = p.state;
+  if (job.type !== HTTP_JOB_TYPE && !(isFenced && variables.get(job.elementInstanceKey, 'url') !== undefined)) return headers;
+  const local = [...variables.of(job.elementInstanceKey).keys()];
+  const mappings = p.models.element(job.processDefinitionKey, job.elementId).inputs.map((one) => [one.target, sourceOf(one)] as const);
+  const hasSecrets = mappings.some(([, source]) => source.includes('secrets.'));
+  return { ...headers, [INPUTS_HEADER]: JSON.stringify({ local, mappings: hasSecrets ? mappings : [] }) };
+}
+
+function sourceOf({ source, variable }: Mapping): string {
+  // No expression says what `millrace:source` gives, so the worker gets an empty one.
+  if (variable !== undefined) return '=';
+  return source.kind === 'feel' ? `=${source.expression.text}` : source.text;
+}

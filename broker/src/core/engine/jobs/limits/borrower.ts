@@ -1,0 +1,85 @@
+/** A partition's side of permits. The functions change its holdings, and return what the lender must be told. */
+import type { Holding, PermitNote } from '../../../protocol/values/job-limit.ts';
+import type { Processing } from '../../processing/processing.ts';
+import { type Bucket, beyondReserve, missingPermits, NO_HOLDING, usablePermits } from '../../state/job-buckets.ts';
+import { bucketName, keyRevisionOf, type Limit } from '../../state/job-limits.ts';
+import { NOTES_MAX, noteOf } from './link.ts';
+
+/** Asks for those of these buckets that have waiting jobs and no usable permit. */
+export function ask(p: Processing, names: Iterable<string>): PermitNote[] {
+  const buckets = [...names].map((name) => p.state.jobs.lanes.bucket(name));
+  const needy = buckets.filter((bucket) => usablePermits(bucket) === 0 && missingPermits(bucket) > 0);
+  return giveBack(p, needy, missingPermits);
+}
+
+/** Gives back the free permits whose time is over. */
+export function returnDue(p: Processing): PermitNote[] {
+  const { lanes } = p.state.jobs;
+  const buckets = lanes.returns.due(p.nowMs, NOTES_MAX).map((name) => lanes.bucket(name));
+  return giveBack(p, buckets, ({ holding, waiting }) => Math.min(holding.wanted, waiting));
+}
+
+/** Claims slots for the jobs that ran before this revision of a limit. The lender waits for that. */
+export function adopt(p: Processing, limit: Limit): PermitNote[] {
+  if (limit.concurrency === 0) return [];
+  const busy = [...p.state.jobs.lanes.buckets()].filter((bucket) => bucket.limit === limit && bucket.running > 0);
+  busy.sort((a, b) => (a.name < b.name ? -1 : 1));
+  change(
+    p,
+    busy.map(({ name, running }) => ({ ...NO_HOLDING, bucket: name, slots: running, isClaimed: true })),
+  );
+  const claims = busy.map(({ name, running }) => noteOf(limit, name, { slots: -running }));
+  return [...claims, noteOf(limit, bucketName(limit, ''), { isAdoption: true })];
+}
+
+/** Returns the starts that a change to `limit` is about to void, or the rate would count them as used. */
+export function unusedStarts(p: Processing, limit: Limit): PermitNote[] {
+  const holdings = Array.from(p.state.jobs.lanes.holdings.entries(), ([, holding]) => holding);
+  const unused = holdings.filter(({ bucket, starts }) => starts > 0 && keyRevisionOf(bucket) === limit.keyRevision);
+  return unused.sort((a, b) => (a.bucket < b.bucket ? -1 : 1)).map(({ bucket, starts }) => noteOf(limit, bucket, { starts }));
+}
+
+/** Adds what the lender has sent. A message has at most one note for a bucket. */
+export function takeGrants(p: Processing, notes: readonly PermitNote[]): void {
+  const holdings: Holding[] = [];
+  for (const { revision, bucket, slots, granted, isRecalled, isPooled, isAdoption } of notes) {
+    const { limit, holding } = p.state.jobs.lanes.bucket(bucket);
+    if (limit?.revision !== revision) continue;
+    if (isAdoption) {
+      p.emit('JOB_LIMIT', 'ADOPTED', revision, { ...limit, reserve: slots });
+      continue;
+    }
+    holdings.push({
+      bucket,
+      slots: holding.slots + slots + (limit.concurrency > 0 ? granted : 0),
+      starts: holding.starts + (limit.rateCount > 0 ? granted : 0),
+      wanted: Math.max(0, holding.wanted - granted),
+      isRecalled,
+      isPooled,
+      grantedAtMs: granted + slots > 0 ? p.nowMs : holding.grantedAtMs,
+      isUsed: granted === 0 && holding.isUsed,
+      // The lender grants only while all slots together are within the limit.
+      isClaimed: granted === 0 && holding.isClaimed,
+    });
+  }
+  change(p, holdings);
+}
+
+/** Keeps only the slots of running jobs. */
+function giveBack(p: Processing, buckets: readonly Bucket[], wantedOf: (bucket: Bucket) => number): PermitNote[] {
+  const holdings: Holding[] = [];
+  const notes = buckets.map((bucket) => {
+    const { name, limit, holding } = bucket;
+    const slots = Math.min(holding.slots, Math.max(0, beyondReserve(bucket)));
+    const wanted = wantedOf(bucket);
+    const [isRecalled, isClaimed] = [holding.isRecalled && slots > 0, holding.isClaimed && slots > 0];
+    holdings.push({ ...holding, bucket: name, slots, starts: 0, wanted, isRecalled, isClaimed });
+    return noteOf(limit as Limit, name, { slots: holding.slots - slots, starts: holding.starts, wanted });
+  });
+  change(p, holdings);
+  return notes;
+}
+
+function change(p: Processing, holdings: readonly Holding[]): void {
+  if (holdings.length > 0) p.emit('JOB_PERMIT', 'HOLDINGS_CHANGED', -1, { holdings });
+}

@@ -1,0 +1,164 @@
+/** The lender's side of permits. The slots that all partitions have of a bucket never add up to more than its concurrency. */
+import type { PermitNote, Pool } from '../../../protocol/values/job-limit.ts';
+import type { Processing } from '../../processing/processing.ts';
+import type { Limit } from '../../state/job-limits.ts';
+import { intervalUsOf, mustPool, mustReturn, slotsLeft, startsAllowed } from '../../state/permit-pools.ts';
+import { NOTES_MAX, noteOf } from './link.ts';
+
+type Share = { -readonly [N in keyof Pool['shares'][number]]: Pool['shares'][number][N] };
+
+/** A pool that a step changes. */
+interface Draft {
+  readonly bucket: string;
+  readonly shares: Share[];
+  arrivalUs: number;
+  isPooled: boolean;
+}
+
+/** What the lender has to tell, by partition. */
+export type Grants = ReadonlyMap<number, readonly PermitNote[]>;
+
+/** Takes back what a partition returns, notes what it wants, and lends what is free. */
+export function takeRequests(p: Processing, partitionId: number, notes: readonly PermitNote[]): Grants {
+  const drafts = new Map<string, Draft>();
+  for (const note of notes) {
+    const limit = p.state.jobLimits.ofBucket(note.bucket);
+    if (limit?.revision !== note.revision) continue;
+    if (note.isAdoption) {
+      const awaited = limit.awaited.filter((id) => id !== partitionId);
+      if (awaited.length < limit.awaited.length) p.emit('JOB_LIMIT', 'ADOPTED', limit.revision, { ...limit, awaited });
+      continue;
+    }
+    const draft = drafts.get(note.bucket) ?? draftOf(p, note.bucket);
+    drafts.set(note.bucket, draft);
+    takeRequest(limit, draft, partitionId, note);
+  }
+  return serve(p, [...drafts.values()]);
+}
+
+/** Lends what has become free with time, or with the last adoption of a limit. */
+export function lendDue(p: Processing): Grants {
+  const buckets = p.state.permitPools.schedule.due(p.nowMs, NOTES_MAX);
+  return serve(
+    p,
+    buckets.map((bucket) => draftOf(p, bucket)),
+  );
+}
+
+/**
+ * Gives the partitions their reserves, if `adoption` was the last one of its limit. Buckets with claimed or lent slots may
+ * have no room for them, so these are pooled first.
+ */
+export function openReserves(p: Processing, adoption: PermitNote): Grants {
+  const { jobLimits, permitPools } = p.state;
+  const grants = new Map<number, PermitNote[]>();
+  const limit = jobLimits.ofBucket(adoption.bucket);
+  if (limit?.revision !== adoption.revision || limit.awaited.length > 0 || limit.reserve === reserveOf(limit)) return grants;
+  const pools = [...permitPools.table.entries()]
+    .filter(([bucket, { shares }]) => jobLimits.ofBucket(bucket) === limit && shares.some(({ slots }) => slots > 0))
+    .map(([, pool]) => ({ ...pool, isPooled: true }))
+    .sort((a, b) => (a.bucket < b.bucket ? -1 : 1));
+  if (pools.length > 0) p.emit('JOB_PERMIT', 'POOLS_CHANGED', -1, { pools });
+  for (let id = 1; id <= limit.partitionCount; id++) {
+    const notes = pools.map(({ bucket, shares }) =>
+      noteOf(limit, bucket, { isPooled: true, isRecalled: shares.some((share) => share.partitionId === id && share.isRecalled) }),
+    );
+    grants.set(id, [...notes, noteOf(limit, adoption.bucket, { isAdoption: true, slots: reserveOf(limit) })]);
+  }
+  return grants;
+}
+
+/** Up to half of the slots stay with the lender, because pooling costs a message to every partition. */
+function reserveOf({ concurrency, rateCount, by, partitionCount }: Limit): number {
+  if (rateCount > 0 || concurrency < partitionCount) return 0;
+  if (partitionCount === 1) return concurrency;
+  return by === '' ? 0 : Math.max(1, Math.floor(concurrency / partitionCount / 2));
+}
+
+function draftOf(p: Processing, bucket: string): Draft {
+  const pool = p.state.permitPools.table.get(bucket);
+  const shares = pool?.shares.map((share) => ({ ...share })) ?? [];
+  return { bucket, shares, arrivalUs: pool?.arrivalUs ?? 0, isPooled: pool?.isPooled ?? false };
+}
+
+function takeRequest(limit: Limit, draft: Draft, partitionId: number, { slots, starts, wanted }: PermitNote): void {
+  const { shares } = draft;
+  const at = shares.findIndex((share) => share.partitionId === partitionId);
+  const share = shares[at] ?? { partitionId, slots: 0, wanted: 0, isRecalled: false };
+  // A partition that did not wait comes behind those that do.
+  if (share.wanted === 0) {
+    if (at >= 0) shares.splice(at, 1);
+    shares.push(share);
+  }
+  share.slots -= slots;
+  share.wanted = wanted;
+  // A partition without slots forgets that they were recalled.
+  if (share.slots === 0) share.isRecalled = false;
+  draft.arrivalUs = Math.max(0, draft.arrivalUs - starts * intervalUsOf(limit));
+}
+
+function serve(p: Processing, drafts: readonly Draft[]): Grants {
+  const grants = new Map<number, PermitNote[]>();
+  const pools = drafts.map((draft): Pool => {
+    const { bucket, shares } = draft;
+    const limit = p.state.jobLimits.ofBucket(bucket) as Limit;
+    if (limit.awaited.length === 0) {
+      const granted = lend(limit, draft, p.nowMs);
+      const isSwitched = switchReserves(limit, draft);
+      const { isPooled } = draft;
+      for (const share of shares) {
+        const isRecalled = mustReturn(limit, draft, share);
+        const hasSwitched = isSwitched && share.partitionId <= limit.partitionCount;
+        if (!hasSwitched && !granted.has(share) && isRecalled === share.isRecalled) continue;
+        share.isRecalled = isRecalled;
+        const notes = grants.get(share.partitionId) ?? [];
+        grants.set(share.partitionId, notes);
+        const slots = hasSwitched && isPooled ? limit.reserve : 0;
+        // A partition without a reserve would never hear that the pooling has ended.
+        const lacksReserve = isPooled && share.partitionId <= limit.partitionCount;
+        notes.push(noteOf(limit, bucket, { granted: granted.get(share) ?? 0, slots, isRecalled, isPooled: lacksReserve }));
+      }
+    }
+    return { bucket, shares: shares.filter(isInUse), arrivalUs: draft.arrivalUs, isPooled: draft.isPooled };
+  });
+  if (pools.length > 0) p.emit('JOB_PERMIT', 'POOLS_CHANGED', -1, { pools });
+  return grants;
+}
+
+function isInUse({ slots, wanted }: Share): boolean {
+  return slots > 0 || wanted > 0;
+}
+
+/**
+ * Turns the reserves of a bucket into lent slots, which can be recalled; or restores them when all slots are back. Returns
+ * whether it has. Each partition with a reserve then has a share.
+ */
+function switchReserves(limit: Limit, draft: Draft): boolean {
+  const { shares } = draft;
+  if (draft.isPooled ? shares.some(isInUse) : !mustPool(limit, draft)) return false;
+  draft.isPooled = !draft.isPooled;
+  const slots = draft.isPooled ? limit.reserve : 0;
+  for (let partitionId = 1; partitionId <= limit.partitionCount; partitionId++) {
+    const share = shares.find((one) => one.partitionId === partitionId);
+    if (share === undefined) shares.push({ partitionId, slots, wanted: 0, isRecalled: false });
+    else share.slots += slots;
+  }
+  return true;
+}
+
+/** Deals the free permits out, one to each partition in turn. */
+function lend(limit: Limit, draft: Draft, nowMs: number): ReadonlyMap<Share, number> {
+  const { shares } = draft;
+  const granted = new Map<Share, number>();
+  for (let left = Math.min(slotsLeft(limit, draft), startsAllowed(limit, draft.arrivalUs, nowMs)); left > 0; left--) {
+    const at = shares.findIndex(({ wanted }) => wanted > 0);
+    const share = shares[at];
+    if (share === undefined) break;
+    shares.copyWithin(at, at + 1)[shares.length - 1] = share;
+    share.wanted--;
+    if (limit.concurrency > 0) share.slots++;
+    if (limit.rateCount > 0) draft.arrivalUs = Math.max(draft.arrivalUs, nowMs * 1000) + intervalUsOf(limit);
+    granted.set(share, (granted.get(share) ?? 0) + 1);
+  }
+  return granted;
+}

@@ -1,0 +1,24 @@
+/** Tells how much of each limit one partition uses. */
+import { LISTED_KEYS_MAX, type LimitUse } from '../../../protocol/values/job-limit.ts';
+import { keyOfBucket, type Limit } from '../../state/job-limits.ts';
+import type { State } from '../../state/state.ts';
+import { termsOf } from './fleet-share.ts';
+
+/** All limits, sorted by job type. With a `type`: only that one, with its keys. */
+export function limitUse(state: State, type = ''): LimitUse[] {
+  const limits = state.jobLimits.all().filter((limit) => type === '' || limit.type === type);
+  const queued = limits.length === 0 ? undefined : state.jobs.queue.countsByType();
+  return limits.map((limit) => {
+    const { by, awaited } = limit;
+    const counts = state.jobs.lanes.countsOf(limit.type);
+    const waiting = counts.waiting + (queued?.get(limit.type) ?? 0);
+    const keys = type === '' || by === '' ? [] : busiestKeys(state, limit);
+    return { ...termsOf(limit), running: counts.running, waiting, awaited, keys };
+  });
+}
+
+function busiestKeys(state: State, limit: Limit): LimitUse['keys'] {
+  const buckets = [...state.jobs.lanes.buckets()].filter((bucket) => bucket.limit === limit && bucket.running + bucket.waiting > 0);
+  buckets.sort((a, b) => b.running + b.waiting - a.running - a.waiting || (a.name < b.name ? -1 : 1));
+  return buckets.slice(0, LISTED_KEYS_MAX).map(({ name, running, waiting }) => ({ key: keyOfBucket(name), running, waiting }));
+}

@@ -1,0 +1,41 @@
+/**
+ * Under an edition, a run is undone only when its canceled children have ended, because their steps may rest on its own. The entry of
+ * a call closes at the cancellation, so a mark ENDING_CHILD names each child until its end.
+ */
+import type { Value } from '../../protocol/value-types.ts';
+import { announceJob } from '../jobs/jobs.ts';
+import type { Processing } from '../processing/processing.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+import { addMark, dropMark } from './marks.ts';
+
+/** Must be called when these children of a job that goes on are canceled. */
+export function noteCanceledChildren(p: Processing, jobKey: number, instanceKeys: readonly number[]): void {
+  const { edition, mayUndo } = p.state.journals.of(jobKey);
+  if (edition === 0 || !mayUndo) return;
+  for (const calledInstanceKey of instanceKeys)
+    if (p.state.elements.get(calledInstanceKey) !== undefined)
+      addMark(p, jobKey, { form: 'ENDING_CHILD', name: `${p.config.partition}.${p.nextKey()}`, calledInstanceKey });
+}
+
+/** Parks a job that is about to be activated for its undo, and returns true, if a child has yet to end. */
+export function awaitChildren(p: Processing, jobKey: number, job: Value<'JOB'>): boolean {
+  const journal = p.state.journals.of(jobKey);
+  if (journal.undoing === undefined || journal.endingKeys().length === 0) return false;
+  p.emit('JOB', 'PARKED', jobKey, { ...job, deadline: -1 });
+  return true;
+}
+
+/** Must be called when an instance ends that a job has called. */
+export function noteEndOfChild(p: Processing, { key, parentElementInstanceKey }: ElementInstanceRow): void {
+  const { elements, jobs, journals } = p.state;
+  elements.require(parentElementInstanceKey);
+  const jobKey = elements.get(parentElementInstanceKey)?.jobKey ?? -1;
+  const marks = journals.of(jobKey).marks('ENDING_CHILD');
+  const own = marks.find(([, { calledInstanceKey }]) => calledInstanceKey === key);
+  if (own === undefined) return;
+  dropMark(p, own[0]);
+  const job = jobs.get(jobKey);
+  if (marks.length > 1 || job?.state !== 'PARKED' || journals.of(jobKey).undoing === undefined) return;
+  p.emitWhole('JOB', 'UNPARKED', jobKey, job.value);
+  announceJob(p, job.value);
+}

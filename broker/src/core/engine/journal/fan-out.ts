@@ -1,0 +1,46 @@
+/** The outcomes of a fan-out. `commands/journal-fan-out.ts` opens it, and starts its children. */
+import { splitValues } from '../../protocol/entry-values.ts';
+import { fanOutPlan } from '../../protocol/values/journal.ts';
+import type { Processing } from '../processing/processing.ts';
+import type { Entry } from '../state/journals.ts';
+import { entryOfJob, type Settlement } from './journal.ts';
+
+/** Of all fan-outs of one job. */
+const OUTCOME_BYTES_MAX = 128 * 1024 * 1024;
+
+/** The failure of all further children of a job whose outcomes have no room; undefined while they have. */
+export function outcomesFull(p: Processing, jobKey: number): Settlement | undefined {
+  if (p.state.journals.of(jobKey).fanOuts.sums.outcomeBytes < OUTCOME_BYTES_MAX) return undefined;
+  const failureMessage = `Expected at most ${OUTCOME_BYTES_MAX} bytes of outcomes in one job, but there are more. Return smaller results.`;
+  return { isFailed: true, failureType: 'JournalFull', failureMessage };
+}
+
+/** The members of the row of the child with this index. */
+export function childOf(p: Processing, fanOut: Entry, index: number): Partial<Entry> {
+  const members = { kind: 'CALL', form: 'CHILD', fanOutNumber: fanOut.fanOutNumber, occurrence: index } as const;
+  // Members behind a spread would give each child a hidden class of its own.
+  return Object.assign(entryOfJob(p, fanOut.jobKey, fanOut), members);
+}
+
+export function settleChild(p: Processing, key: number, child: Entry, settlement: Settlement): void {
+  const outcome = outcomesFull(p, child.jobKey) ?? settlement;
+  p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...child, ...outcome, order: -1, startTime: -1, calledInstanceKey: -1 });
+  queueNextChild(p, child);
+}
+
+/** Each child starts in a command of its own, so the engine's limits of a step apply. */
+export function queueNextChild(p: Processing, { jobKey, fanOutNumber, processInstanceKey }: Entry): void {
+  p.follow('JOURNAL_ENTRY', 'CONTINUE', p.state.journals.of(jobKey).fanOuts.get(fanOutNumber)?.key ?? -1, { processInstanceKey });
+}
+
+/** Writes the children in the value of an entry, which is a result of `packOutcomes`. Returns the entry of their fan-out. */
+export function unpackOutcomes(p: Processing, packed: Entry, fanOutNumber: number): Entry {
+  const [digest, ...texts] = splitValues(packed.value);
+  const entry = { ...packed, value: '', fanOutNumber, fanOut: fanOutPlan.complete({ digest: Number(digest), total: texts.length / 2 }) };
+  for (let index = 0; index < entry.fanOut.total; index++) {
+    const [failure = '{}', value = ''] = texts.slice(2 * index, 2 * index + 2);
+    const outcome = { ...(JSON.parse(failure) as Settlement), value: value === 'null' ? '' : value };
+    p.emit('JOURNAL_ENTRY', 'SETTLED', p.nextKey(), { ...outcome, ...childOf(p, entry, index), order: -1 });
+  }
+  return entry;
+}

@@ -1,0 +1,110 @@
+/** Gives the messages of a run to its receives. Without an edition, no worker says that a receive has lost a race, so timing decides that. */
+import { messageNameIn } from '../../protocol/entry-values.ts';
+import { LOST, RETRIED } from '../../protocol/values/journal.ts';
+import { runView, UNREAD_LEVEL } from '../../protocol/values/run.ts';
+import type { Processing } from '../processing/processing.ts';
+import type { Entry } from '../state/journals.ts';
+import { entryOfJob, overflowOf, settleEntry } from './journal.ts';
+
+/** Workers round the duration of a step, ms. */
+const ROUNDING_MS = 2;
+/** From this occurrence on, a step is a note of a codec or an SDK about another entry. */
+const NOTE_OCCURRENCE = 1_000_000;
+const LOST_MESSAGE =
+  'Another branch went on while this receive waited, so it counts as the loser of a race, even if all branches are awaited. ' +
+  'It has taken no message. Receive after the other branches, since the mailbox keeps messages, or catch Lost and receive again.';
+
+/** `members` say whose it is, and have its value. */
+export function storeMessage(p: Processing, key: number, members: Partial<Entry>): void {
+  const name = messageNameIn(members.value ?? '') ?? '';
+  p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...members, name, kind: 'WAIT', form: 'MESSAGE', occurrence: 1, order: -1, endTime: p.nowMs });
+}
+
+/** Returns the messages that these entries have taken to their places in the mailbox. */
+export function putBack(p: Processing, entries: readonly Entry[]): void {
+  for (const entry of entries)
+    if (entry.takenKey >= 0) storeMessage(p, entry.takenKey, { ...entryOfJob(p, entry.jobKey, entry), value: entry.value });
+}
+
+/** `isIdle`: the handler knows all results, and still waits. So no race can have ended. It has acted on the first `known` results. */
+export function deliverMessages(p: Processing, jobKey: number, isIdle: boolean, known = 0): void {
+  const journal = p.state.journals.of(jobKey);
+  const { settledCount } = journal;
+  // It may have lost against one before it.
+  for (const [key, receive] of journal.receives())
+    if (p.state.journals.openEntry(key) !== undefined) deliverTo(p, key, receive, isIdle && journal.settledCount === settledCount, known);
+}
+
+/** Returns whether the receive has settled. */
+export function deliverTo(p: Processing, key: number, receive: Entry, isIdle: boolean, known = 0): boolean {
+  const { journals } = p.state;
+  const takenKey = journals.mailboxOf(receive.processInstanceKey).first(receive.messageNames) ?? -1;
+  const message = journals.entries.get(takenKey)?.value;
+  const mayHaveLost = (): boolean => !isIdle && (winnerOver(p, receive) !== undefined || hasRival(p, receive, known));
+  if (message === undefined ? !receive.isOverdue : mayHaveLost()) return false;
+  const settlement = { value: message?.value ?? '' };
+  const isTaken = message !== undefined && overflowOf(p, receive, settlement) === undefined;
+  if (isTaken) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', takenKey, { ...message, value: '', keptValue: '' });
+  settleEntry(p, key, { ...receive, messageNames: [], takenKey: isTaken ? takenKey : -1 }, settlement);
+  return true;
+}
+
+/** Whether one of its races has taken a message that the handler has not acted on. That may end a function, which then wins. */
+function hasRival(p: Processing, { jobKey, races, openedAfter }: Entry, known: number): boolean {
+  const journal = p.state.journals.of(jobKey);
+  for (let order = journal.settledCount; races.length > 0 && order > Math.max(known, openedAfter); order--) {
+    const other = journal.settledAt(order) as Entry;
+    if (other.takenKey >= 0 && other.races.some((race) => races.includes(race))) return true;
+  }
+  return false;
+}
+
+/** With a stored message, it stays open until it is known to have won or lost. */
+export function timeOutReceive(p: Processing, key: number, receive: Entry): void {
+  const overdue = { ...receive, isOverdue: true, dueDate: -1 };
+  if (!deliverTo(p, key, overdue, false)) p.emitWhole('JOURNAL_ENTRY', 'OPENED', key, overdue);
+}
+
+/** The handler has begun something at `startTime`, knowing so many entries. The receives that one of those has overtaken fail. */
+export function loseRaces(p: Processing, jobKey: number, known: number, startTime: number): void {
+  for (const [key, receive] of p.state.journals.of(jobKey).receives()) {
+    const winner = winnerOver(p, receive);
+    if (
+      winner !== undefined &&
+      p.state.journals.openEntry(key) !== undefined &&
+      winner.order <= known &&
+      winner.endTime <= startTime + ROUNDING_MS
+    )
+      settleEntry(p, key, { ...receive, decidesRace: false }, { isFailed: true, failureType: LOST, failureMessage: LOST_MESSAGE });
+  }
+}
+
+/** The first entry since a receive was opened that can end a race. The worker's own marks cannot, nor a try that is repeated. */
+function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | undefined {
+  const journal = p.state.journals.of(jobKey);
+  if (journal.edition > 0) return undefined;
+  const retried = new Set<string>();
+  for (let order = openedAfter + 1; order <= journal.settledCount; order++) {
+    const entry = journal.settledAt(order) as Entry;
+    const { kind, form, name } = entry;
+    const isMark =
+      form === 'UNDO' ||
+      entry.occurrence >= NOTE_OCCURRENCE ||
+      name.startsWith('millrace:') ||
+      (form === 'RECEIVE' && entry.failureType === LOST);
+    if (entry.isFailed && entry.value === RETRIED) retried.add(name);
+    else if (!isMark && !(kind === 'SLEEP' && retried.has(name))) return entry;
+  }
+  return undefined;
+}
+
+/** Must be called before an instance ends. Only a completion is alerted: a failure has its own alert, and a cancellation was asked for. */
+export function reportUnread(p: Processing, processInstanceKey: number): void {
+  const count = p.state.journals.mailboxOf(processInstanceKey).size;
+  if (count === 0) return;
+  p.effects.push({ kind: 'messagesUnread', processInstanceKey, count });
+  const instance = p.state.elements.get(processInstanceKey);
+  if (instance?.state !== 'COMPLETING' || p.state.partition.level < UNREAD_LEVEL) return;
+  const [{ tenantId, bpmnProcessId }, view] = [instance, runView.complete({ unreadMessages: count })];
+  p.emit('RUN', 'UNREAD', processInstanceKey, { processInstanceKey, tenantId, bpmnProcessId, view });
+}

@@ -1,0 +1,161 @@
+/** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
+
+import { verdict } from '../../protocol/claim.ts';
+import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
+import { isProblem } from '../../protocol/problem.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { jobOptions } from '../../protocol/values/job-options.ts';
+import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
+import { answerRepeat } from '../processing/answers.ts';
+import type { Processing } from '../processing/processing.ts';
+import { setLocal } from '../processing/variables.ts';
+import { refuseEra } from '../routing/claims.ts';
+import { refuseCreate } from '../routing/membership.ts';
+import { decides, redirectMessage, redirectRequest } from '../routing/routing.ts';
+import { isInSequence } from '../state/creations.ts';
+import { continueJournal } from './continued-journal.ts';
+import { linkRun, refuseWhileFull } from './failed-runs.ts';
+import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
+import { enqueueOnce } from './lasting-requests.ts';
+import { openRunsWith } from './open-run.ts';
+import { plainInput, startPlainRun } from './plain-run.ts';
+import { referralOf } from './referrals.ts';
+import { endRun } from './run-end.ts';
+import { admitId } from './sequence-ids.ts';
+import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './sequences.ts';
+import { jobDefinitionWithId, refuseQueue, startJob } from './start-job.ts';
+import { admit, heldElsewhere } from './taken-id.ts';
+
+type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
+type Creation = Command['value'];
+
+export function enqueue(p: Processing, command: Command): Rejection | undefined {
+  if (command.value.lastingDigest !== '') return enqueueOnce(p, command, enqueue);
+  // A command with the key of a run was forwarded. Like one to a former owner, it begins no line.
+  const value: Creation = command.key < 0 ? command.value : { ...command.value, claim: 'IF_HELD' };
+  const { businessId: id, enqueued: options } = value;
+  if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
+  // Only the partition to which an earlier try was referred knows its answer.
+  if (id !== '' && command.key < 0 && referralOf(p, value) !== undefined) return heldElsewhere(value);
+  const admission = id === '' ? 'free' : (admitId(p, value, command.key >= 0) ?? refuseWay(p, value, command.key) ?? admit(p, value));
+  if (admission === 'answered') return undefined;
+  if (isProblem(admission)) return admission;
+  const replaced = admission === 'replacing' ? openRunsWith(p, value) : undefined;
+  const created = startHere(p, value, admission !== 'free');
+  if (isProblem<Rejection>(created)) return created;
+  if (replaced !== undefined) for (const { instance } of replaced) endRun(p, instance.key);
+  p.answer(created);
+  return undefined;
+}
+
+/** Refuses a command that was forwarded to the run `key`, and cannot join its line. */
+function refuseWay(p: Processing, value: Creation, key: number): Rejection | undefined {
+  if (key < 0 || joinsAway(p, value)) return undefined;
+  const frozen = frozenOfLine(p, value);
+  // The gateway waits for the move of the run whose key it has.
+  if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return heldElsewhere(value);
+  return rejection('NOT_FOUND', 'Expected an earlier run of the id or sequence that has not ended, but there is none');
+}
+
+/** Starts a run whose id is free or passes to it, unless that is up to another partition. Returns the event CREATED. */
+export function startHere(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
+  const { businessId: id, enqueued } = value;
+  const full = enqueued.retryOf >= 0n ? undefined : refuseWhileFull(p, value);
+  if (joinsAway(p, value)) return full ?? start(p, value, isBlocked);
+  // While held ids move to another partition, none decides about them.
+  const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
+  const refused = elsewhere ?? (value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));
+  return refused ?? full ?? start(p, value, isBlocked);
+}
+
+/** Only the successor of a run can start where its id does not belong, and then takes no hold of its own. */
+export function start(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
+  const { businessId: id, enqueued: options } = value;
+  const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
+  if (isProblem(row)) return row;
+  const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
+  if (crowded !== undefined) return crowded;
+  const sharedKey = sharedKeyOf(p, value);
+  const holdsId =
+    id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || options.latestWins || holdsDebounced(p, value));
+  if ((holdsId || options.inSequence.id !== '') && !p.state.runIds.use.hasRoom(HELD_IDS, value.tenantId, 1))
+    return rejection(
+      'INVALID_STATE',
+      `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
+    );
+  const keptUntilMs = options.debounceMs > 0 && (holdsId || sharedKey !== undefined) ? keptUntil(p, value, sharedKey) : -1;
+  const kept = keptUntilMs < 0 ? value : { ...value, enqueued: { ...options, keptUntilMs } };
+  return writeRun(p, kept, row.value, { sharedKey, holdsId, isBlocked });
+}
+
+/** When the `keepId` of the completed run ends from which a debounced run takes the id, also through other debounced ones. -1: of none. */
+function keptUntil(p: Processing, value: Creation, sharedKey: bigint | undefined): number {
+  const { creations } = p.state;
+  const holder = holderOf(p, value);
+  const line = creations.runningWith(value).flatMap((key) => creations.get(key)?.value.enqueued ?? []);
+  const open = line.findLast(({ runKey }) => runKey === (sharedKey ?? holder?.runKey));
+  if (open !== undefined || holder === undefined) return open?.keptUntilMs ?? -1;
+  // The news of an end on another partition may be on its way, and the deadline still that of a running job.
+  return holder.isOver ? Math.min(holder.deadline, p.nowMs + value.enqueued.keepIdMs) : holder.deadline;
+}
+
+/** A debounced run holds its id only so that later calls find it. It does not cut short the `keepId` of another run. */
+function holdsDebounced(p: Processing, value: Creation): boolean {
+  const { creations } = p.state;
+  const [holder, last] = [holderOf(p, value), creations.get(creations.runningWith(value).at(-1) ?? -1)?.value.enqueued];
+  return holder === undefined || (last?.runKey === holder.runKey && last.debounceMs > 0);
+}
+
+interface Place {
+  readonly sharedKey: bigint | undefined;
+  readonly holdsId: boolean;
+  readonly isBlocked: boolean;
+}
+
+function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, { sharedKey, holdsId, isBlocked }: Place): Command {
+  const { businessId: id, enqueued: options } = value;
+  const { bpmnProcessId, version, processDefinitionKey, tenantId } = definition;
+  const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
+  const plain = plainInput(p, value);
+  if (plain === undefined) setLocal(p, instance, instance.processInstanceKey, value.variables);
+  else p.state.partition.useKey(instance.processInstanceKey + plain.inputCount);
+  const created = processInstanceCreation.codec.copy(value);
+  created.processInstanceKey = instance.processInstanceKey;
+  created.processDefinitionKey = processDefinitionKey;
+  created.version = version;
+  created.variables = '{}';
+  if (holdsId || sharedKey !== undefined) {
+    const held = jobOptions.copy(options);
+    held.runKey = sharedKey ?? wireKey(p.config.partition, instance.processInstanceKey);
+    created.enqueued = held;
+  }
+  if (options.inSequence.id !== '') {
+    const inSequence = { ...options.inSequence, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
+    created.enqueued = { ...created.enqueued, inSequence };
+  }
+  // Behind a run that is being undone, it waits whatever its rule was.
+  if (isBlocked) created.enqueued = { ...created.enqueued, ifExists: 'AFTER' };
+  const continues = value.jobId !== '' || value.journal.length > 0;
+  if (continues) Object.assign(created, { journal: [], checkpoint: '', output: [] });
+  const event = p[plain ? 'composeWhole' : 'emitWhole']('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
+  if (holdsId) holdId(p, created);
+  else if (created.enqueued.runKey >= 0n && isAway(p, value))
+    shareHold(p, created, wireKey(p.config.partition, instance.processInstanceKey));
+  if (options.inSequence.id !== '') holdIdInSequence(p, created);
+  const run = { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId };
+  if (plain === undefined) startJob(p, instance, options, run);
+  else startPlainRun(p, created, plain, options, run);
+  if (continues) continueJournal(p, instance.processInstanceKey, value);
+  // The gateway's LINK may never come.
+  if (options.retryOf >= 0n && partitionOfKey(options.retryOf) === p.config.partition)
+    linkRun(p, counterOfKey(options.retryOf), instance, wireKey(p.config.partition, instance.processInstanceKey));
+  return event;
+}
+
+/** Answers a repeated command of a job without an id, and returns true, if it is one. */
+function answerPart(p: Processing, value: Creation): boolean {
+  const processInstanceKey = p.state.enqueueRequests.find(value);
+  if (processInstanceKey >= 0) p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, { processInstanceKey }));
+  return processInstanceKey >= 0;
+}

@@ -1,0 +1,175 @@
+/**
+ * A child that has failed cannot be retried, but its caller can. So the caller keeps the child's journal and idempotency key in a mark
+ * KEPT_CHILD until its handler moves on, and the call that runs again takes them over.
+ */
+import { documentOfVariables } from '../../protocol/document.ts';
+import { jobIdOf } from '../../protocol/job-id.ts';
+import { callOfKeptChild, keptChildName, outcomeMarks } from '../../protocol/kept-child.ts';
+import { isProblem, type Problem } from '../../protocol/problem.ts';
+import { utf8Length } from '../../protocol/text-encoding.ts';
+import { CUT_OFF, journalEntry, type keptEntry } from '../../protocol/values/journal.ts';
+import { awaitingEntry } from '../journal/calls.ts';
+import type { Settlement } from '../journal/journal.ts';
+import { addMark, dropMark, needsUndo } from '../journal/marks.ts';
+import { endStepCheckpoints } from '../journal/step-checkpoints.ts';
+import type { Processing } from '../processing/processing.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+import { packOutcomes } from '../state/fan-out-outcomes.ts';
+import type { JobRow } from '../state/jobs.ts';
+import { type Entry, entryBytes } from '../state/journals.ts';
+import { requireAll } from '../state/table-rows.ts';
+import { keptEntries, type Retried } from './kept-entries.ts';
+import { openRun } from './open-run.ts';
+
+/** Of one caller. Past the first, a child keeps only its idempotency key; past the second, nothing. */
+const JOURNAL_BYTES_MAX = 512 * 1024;
+const KEPT_BYTES_MAX = 1024 * 1024;
+
+/** The value of a mark. That of a child which was undone has only its target. */
+export interface KeptChild {
+  readonly target?: string;
+  readonly jobId?: string;
+  /** After a restart, the journal does not belong to the input of the call. */
+  readonly input?: string;
+  readonly checkpoint?: string;
+  readonly journal?: readonly Partial<typeof keptEntry.initial>[];
+  /** These two are of a child of a fan-out that does not run again. `result` is JSON text, and `null` if there is none. */
+  readonly failure?: Settlement;
+  readonly result?: string;
+}
+
+/** What a retry keeps of the journal of an open job. */
+export function retriedJournal(p: Processing, jobKey: number, fromStep: string): Retried<Entry> | Problem {
+  const { journals } = p.state;
+  const journal = journals.of(jobKey);
+  const rowsOf = (rows: readonly (readonly [number, Entry])[]): Entry[] => rows.map(([, row]) => row);
+  const children = new Set(rowsOf(journal.marks('KEPT_CHILD')).map(({ name }) => name));
+  const parts = {
+    hasEdition: journal.edition > 0,
+    settled: journal.settledAfter(0),
+    unsettled: rowsOf([...journal.open(), ...journal.marks('STARTED')]),
+    wasCutOff: mayBeInStep(p, jobKey),
+    causes: rowsOf(journal.marks('FAILED')),
+    outcomeMarksOf: (entry: Entry) =>
+      entry.form === 'FAN_OUT' && children.size > 0 ? outcomeMarks(entry, packOutcomes(journals, entry) ?? '', children) : undefined,
+  };
+  return keptEntries(parts, fromStep);
+}
+
+/** A child that still runs is canceled with its caller. */
+function mayBeInStep(p: Processing, jobKey: number): boolean {
+  const job = p.state.jobs.get(jobKey);
+  return job?.value.wasCutOff === true || job?.state === 'ACTIVATED';
+}
+
+/** Must be called before the call of a run that ends as failed is settled. */
+export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: number): void {
+  const call = awaitingEntry(p, child.key, child.parentElementInstanceKey)?.entry;
+  if (call === undefined) return;
+  const { keptChildBytes } = p.state.journals.of(call.jobKey);
+  if (keptChildBytes > KEPT_BYTES_MAX) return;
+  const { value: job } = p.state.jobs.get(jobKey) as JobRow;
+  const isUndone = needsUndo(p, jobKey);
+  const jobId = jobIdOf(p.config.partition, jobKey, job);
+  const least: KeptChild = { target: job.bpmnProcessId, ...(!isUndone && { jobId }) };
+  const whole = JSON.stringify(isUndone ? least : { ...least, ...progressOf(p, jobKey, job) });
+  const value = keptChildBytes + utf8Length(whole) <= JOURNAL_BYTES_MAX ? whole : JSON.stringify(least);
+  addMark(p, call.jobKey, { form: 'KEPT_CHILD', name: nameOfChild(p, call), value });
+}
+
+/** Must be called before a run ends as failed, which cancels its open calls. Those continue at its retry, too. */
+export function keepOpenChildren(p: Processing, failedJobKey: number): void {
+  const { journals } = p.state;
+  const children: { readonly instance: ElementInstanceRow; readonly jobKey: number }[] = [];
+  const callers = [failedJobKey];
+  for (const callerKey of callers) {
+    const called = journals.of(callerKey).calledKeys();
+    requireAll(p.state, called);
+    for (const child of called.flatMap((key) => openRun(p, key) ?? []).filter(({ job }) => job !== undefined)) {
+      children.push(child);
+      callers.push(child.jobKey);
+    }
+    for (const [, call] of journals.of(callerKey).open()) if (call.form === 'FAN_OUT') keepOutcomes(p, call);
+  }
+  // The mark of a child includes those of its own children.
+  for (const { instance, jobKey } of children.toReversed()) {
+    endStepCheckpoints(p, jobKey);
+    keepChild(p, instance, jobKey);
+  }
+}
+
+/** Whether the marks of a failed run have every child that this open fan-out had started. */
+export function keepsChildrenOf(
+  call: Pick<Entry, 'name'>,
+  marks: readonly { readonly name: string; readonly value: string | null }[],
+): boolean {
+  const bytes = marks.reduce((sum, { name, value }) => sum + entryBytes(journalEntry.codec.complete({ name, value: value ?? '' })), 0);
+  return bytes <= KEPT_BYTES_MAX && marks.some(({ name }) => callOfKeptChild(name).name === call.name);
+}
+
+/** Keeps the outcomes that an open fan-out has so far, so that those children do not run again. */
+function keepOutcomes(p: Processing, { jobKey, fanOutNumber }: Entry): void {
+  const { journals } = p.state;
+  const keys = [...(journals.of(jobKey).fanOuts.get(fanOutNumber)?.children.values() ?? [])].sort((one, other) => one - other);
+  for (const index of keys.keys()) {
+    if (journals.of(jobKey).keptChildBytes > KEPT_BYTES_MAX) return;
+    journals.paged.requireFrom(keys, index);
+    const child = journals.entries.get(keys[index] ?? -1)?.value as Entry;
+    const { isFailed, failureType, failureMessage, failureCode, value } = child;
+    const name = nameOfChild(p, child);
+    if (child.order === 0 || journals.of(jobKey).markKeyOf('KEPT_CHILD', { kind: 'STEP', name, occurrence: 1 }) !== undefined) continue;
+    const kept: KeptChild = { failure: isFailed ? { isFailed, failureType, failureMessage, failureCode } : {}, result: value || 'null' };
+    addMark(p, jobKey, { form: 'KEPT_CHILD', name, value: JSON.stringify(kept) });
+  }
+}
+
+function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptChild {
+  const { journals, variables } = p.state;
+  const journal = journals.of(jobKey);
+  const retried = retriedJournal(p, jobKey, '');
+  // Nobody can name a step of a child, so one that has acted on its failure fails with it again.
+  const { kept, childMarks } = isProblem(retried) ? { kept: journal.settledAfter(0), childMarks: [] } : retried;
+  const marks = [...journal.marks('EDITION'), ...journal.marks('KEPT_CHILD')].map(([, mark]) => mark);
+  const rows = [...kept, ...marks].map((row) => {
+    const { kind, form, name, occurrence, isFailed, failureType, failureMessage, failureCode } = row;
+    const value = form === 'FAN_OUT' ? packOutcomes(journals, row) : row.value;
+    return { kind, form, name, occurrence, value: value ?? '', ...(isFailed && { isFailed, failureType, failureMessage, failureCode }) };
+  });
+  const cutOff = mayBeInStep(p, jobKey) ? [CUT_OFF] : [];
+  if (rows.some(({ form, value }) => form === 'FAN_OUT' && value === '')) return {};
+  return {
+    ...(job.run.hasRestarted && { input: documentOfVariables(variables.of(job.processInstanceKey).values()) }),
+    checkpoint: documentOfVariables(variables.of(job.elementInstanceKey).values()),
+    journal: [...rows, ...cutOff, ...childMarks.map((mark) => ({ ...mark, form: 'KEPT_CHILD' }) as const)],
+  };
+}
+
+/** `row` is a call, or a child of a fan-out. */
+function nameOfChild({ state: { journals } }: Processing, row: Entry): string {
+  if (row.form !== 'CHILD') return keptChildName(row);
+  const call = journals.entries.get(journals.of(row.jobKey).fanOuts.get(row.fanOutNumber)?.key ?? -1)?.value as Entry;
+  return keptChildName(call, { ...call.fanOut, index: row.occurrence });
+}
+
+/** Removes and returns what is kept for a child that is about to start. */
+export function takeKeptChild(p: Processing, row: Entry): KeptChild | undefined {
+  const journal = p.state.journals.of(row.jobKey);
+  const key =
+    journal.keptChildBytes === 0 ? undefined : journal.markKeyOf('KEPT_CHILD', { kind: 'STEP', name: nameOfChild(p, row), occurrence: 1 });
+  const mark = key === undefined ? undefined : p.state.journals.entries.get(key)?.value;
+  dropMark(p, key);
+  return mark && (JSON.parse(mark.value) as KeptChild);
+}
+
+/** Drops the children of the calls after which the handler has begun this entry. A retry does not reopen those. */
+export function forgetPassedChildren(p: Processing, next: Entry): void {
+  const { journals } = p.state;
+  const journal = journals.of(next.jobKey);
+  if (journal.keptChildBytes === 0 || (next.isFailed && journal.edition === 0)) return;
+  for (const [key, mark] of journal.marks('KEPT_CHILD')) {
+    const call = journals.entries.get(journal.keyOf({ ...callOfKeptChild(mark.name), kind: 'CALL' }) ?? -1)?.value;
+    if (call === undefined || call.order === 0) continue;
+    // Without an edition, a retry also reopens a call that only another failure follows. So only a step is sure to stay.
+    if (journal.edition > 0 ? call.order <= next.openedAfter : next.kind === 'STEP' && call.endTime <= next.startTime) dropMark(p, key);
+  }
+}

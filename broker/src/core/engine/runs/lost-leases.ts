@@ -1,0 +1,128 @@
+/**
+ * Lost leases. A job that kills its worker sends no failure, so its leases that end without an outcome are counted. The other jobs
+ * of that worker lose theirs too, and must not reach the limit with it: it is enough that they miss one of its crashes.
+ */
+
+import { LOST_ITS_LEASE } from '../../protocol/legacy-texts.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
+import { keepsComingBack } from '../jobs/given-back.ts';
+import { announceJob, NO_RETRIES } from '../jobs/jobs.ts';
+import { tokenAfterAttempt } from '../jobs/lease-tokens.ts';
+import { needsUndo } from '../journal/marks.ts';
+import { contextOf, failure } from '../processing/element-context.ts';
+import type { Processing } from '../processing/processing.ts';
+import { randomNumbersOf } from '../processing/random-numbers.ts';
+import type { JobRow } from '../state/jobs.ts';
+import { exhaustJob } from './run-end.ts';
+
+type Job = Value<'JOB'>;
+
+/** From so many lost leases on, a job is a suspect. One is what any crash of a worker causes. */
+const SUSPECT_LOSSES_MIN = 2;
+/** A suspect is postponed by up to one lease, but that span is within these bounds. Milliseconds. */
+const SPREAD_MS_MIN = 2_000;
+const SPREAD_MS_MAX = 60_000;
+
+/**
+ * Ends a lease without an outcome. The job waits for the next worker, or gets an incident. YIELDED: its worker has vanished before
+ * it confirmed the job. That happens to a job that kills at once, but also by chance, so the first time raises no incident.
+ */
+export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: number, job: Job): ReturnType<Processing['emit']> {
+  const lostLeases = job.lostLeases + (job.lostLeasesMax > 0 ? 1 : 0);
+  const isLast = job.lostLeasesMax > 0 && lostLeases >= Math.max(job.lostLeasesMax, intent === 'YIELDED' ? SUSPECT_LOSSES_MIN : 1);
+  const context = isLast ? contextOf(p, job.elementInstanceKey) : undefined;
+  const attempt = job.attempt + 1;
+  if (context === undefined) {
+    const event = p.emit('JOB', intent, key, { ...asCutOff(job), attempt, lostLeases, handBacks: 0 });
+    announceJob(p, job);
+    return event;
+  }
+  // The count begins anew for the time after the incident.
+  const ended = { attempt, lostLeases: 0, recurringTime: -1, leaseToken: tokenAfterAttempt(job) };
+  const event = p.emit('JOB', intent, key, { ...asCutOff(job), ...ended });
+  const retry = job.run.failsWhenExhausted ? 'millrace runs retry' : 'millrace retry';
+  // Incidents are grouped by their messages, so this one names neither the job nor the worker.
+  const problem =
+    `${LOST_ITS_LEASE} ${lostLeases === 1 ? 'once' : `${lostLeases} times in a row`}: its worker stopped or stood still without an outcome. ` +
+    `The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run '${retry}'.`;
+  // Under the edition, a release that crashes its workers must not undo healthy runs.
+  const stop = p.state.journals.of(key).edition > 0 && needsUndo(p, key) ? raiseIncident : exhaustJob;
+  stop(context, failure(NO_RETRIES[job.jobKind], problem), key);
+  return event;
+}
+
+/** Patches must know that a step may have run without an entry, also after a lost lease that is not counted. */
+export function asCutOff(job: Job): Job {
+  return job.leaseToken === '' ? job : { ...job, wasCutOff: true };
+}
+
+/**
+ * Whether a job waits because it is a suspect, or was given or handed back. It still takes the outcome of its last attempt. A failure
+ * would have reset the counts.
+ */
+export function isPostponed({ state, value, givenBack }: JobRow): boolean {
+  return state === 'FAILED' && (value.lostLeases + value.handBacks > 0 || givenBack !== undefined) && value.recurringTime >= 0;
+}
+
+/** Keeps the suspects of one activation apart from each other. */
+export class Suspects {
+  readonly #p: Processing;
+  readonly #batch: Value<'JOB_BATCH'>;
+  /** What the worker has of this partition. Undefined until a suspect asks. */
+  #held: 'none' | 'suspects' | 'last chance' | undefined;
+
+  constructor(p: Processing, batch: Value<'JOB_BATCH'>) {
+    this.#p = p;
+    this.#batch = batch;
+  }
+
+  /**
+   * Postpones a job and returns true, or lets it go to the worker. The delay begins when a worker asks: if it began with the end of
+   * the lease, all suspects would be due by the time that their worker has restarted.
+   */
+  postpone(key: number, job: Job): boolean {
+    const { lostLeasesMax, timeout } = this.#batch;
+    const isLastChance = hasLastChance(job, lostLeasesMax);
+    if (lostLeasesMax <= 0 || (job.lostLeases < SUSPECT_LOSSES_MIN && !isLastChance)) return false;
+    // Only a lost lease leaves its deadline in a waiting job.
+    const hasWaited = job.deadline < 0;
+    if (hasWaited && this.#admit(isLastChance)) return false;
+    const p = this.#p;
+    const share = hasWaited ? p.random() : shareOfSpread(p.config.partition, key, job.lostLeases);
+    const delayMs = Math.ceil(share * Math.min(Math.max(timeout, SPREAD_MS_MIN), SPREAD_MS_MAX));
+    p.emit('JOB', 'POSTPONED', key, { ...job, deadline: -1, recurringTime: p.nowMs + delayMs });
+    return true;
+  }
+
+  /** Delays do not separate jobs that run for long. So on its last chance, a job shares its worker with no other suspect. */
+  #admit(isLastChance: boolean): boolean {
+    this.#held ??= this.#findHeld();
+    if (this.#held === 'last chance' || (this.#held === 'suspects' && isLastChance)) return false;
+    this.#held = isLastChance ? 'last chance' : 'suspects';
+    return true;
+  }
+
+  #findHeld(): 'none' | 'suspects' | 'last chance' {
+    // Suspects that never end would keep the others out for ever.
+    const isHeld = (row: JobRow): boolean =>
+      row.value.lostLeasesMax > 0 && row.value.worker === this.#batch.worker && !keepsComingBack(row);
+    const has = (test: (job: Job) => boolean): boolean =>
+      this.#p.state.jobs.leases.find((row) => isHeld(row) && test(row.value), 1).length > 0;
+    if (has((job) => hasLastChance(job, job.lostLeasesMax))) return 'last chance';
+    return has((job) => job.lostLeases >= SUSPECT_LOSSES_MIN) ? 'suspects' : 'none';
+  }
+}
+
+function hasLastChance({ lostLeases }: Job, lostLeasesMax: number): boolean {
+  return lostLeases > 0 && lostLeases >= lostLeasesMax - 1;
+}
+
+/**
+ * A random number from 0 to 1 that is mirrored at every second loss. Of two suspects, also of different partitions, each is then
+ * the later one once, and is not there when the other kills the worker.
+ */
+function shareOfSpread(partition: number, key: number, lostLeases: number): number {
+  const share = randomNumbersOf(key, Uint8Array.of(partition, partition >> 8, lostLeases >> 1))();
+  return lostLeases % 2 === 0 ? share : 1 - share;
+}

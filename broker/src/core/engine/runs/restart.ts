@@ -1,0 +1,35 @@
+/** Begins a run anew. It gets another job, so no worker can mix up the two journals or their idempotency keys. */
+import type { Value } from '../../protocol/value-types.ts';
+import { allAttempts } from '../jobs/attempt-numbers.ts';
+import { createJob } from '../jobs/jobs.ts';
+import { withdrawEntries } from '../journal/journal.ts';
+import type { ElementContext } from '../processing/element-context.ts';
+import type { Processing } from '../processing/processing.ts';
+import { replaceLocal } from '../processing/variables.ts';
+
+type Job = Value<'JOB'>;
+
+export function restartRun(context: ElementContext, jobKey: number, job: Job, input: string): void {
+  const { p } = context;
+  const { type, priority, processInstanceKey, bpmnProcessId, tenantId, enqueuedAt, parkDelayMs } = job;
+  const run = { ...job.run, renewedIn: 1, hasReceived: hasReceived(p, jobKey, job), hasRestarted: true };
+  withdrawEntries(p, jobKey);
+  // The time for which the history keeps the run must not begin yet.
+  p.emit('JOB', 'COMPLETED', jobKey, { ...job, run: { ...job.run, keepCompletedMs: -1 } });
+  replaceLocal(p, job, context.key, '{}');
+  replaceLocal(p, job, processInstanceKey, input);
+  const plan = { type, priority, retries: allAttempts(job), headers: {}, backoff: { fromMs: job.backoffFromMs, toMs: job.backoffToMs } };
+  createJob(context, plan, { enqueuedAt, parkDelayMs, run });
+  p.emit('RUN', 'RESTARTED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, jobKey });
+}
+
+/** Whether a run has ever taken a message. */
+export function hasReceived(p: Processing, jobKey: number, { run }: Job): boolean {
+  return (
+    run.hasReceived ||
+    p.state.journals
+      .of(jobKey)
+      .settledAfter(0)
+      .some(({ takenKey }) => takenKey >= 0)
+  );
+}

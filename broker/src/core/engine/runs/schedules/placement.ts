@@ -1,0 +1,106 @@
+/** Says where a schedule belongs, and finds the commands that are due for the schedules of a partition. It only reads the state. */
+import { entryOf, type FleetList } from '../../../protocol/fleet-list.ts';
+import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
+import type { AnyCommand } from '../../../protocol/record.ts';
+import { formerOwnersOf, ownerOf } from '../../../protocol/text-owner.ts';
+import { type ScheduleValue, scheduleText } from '../../../protocol/values/schedule.ts';
+import type { Processing } from '../../processing/processing.ts';
+import { clusterIdOf } from '../../routing/membership.ts';
+import { dueCommand } from '../../state/resending.ts';
+import { Schedule as DueDates } from '../../state/schedule.ts';
+
+type Place = Pick<Processing, 'state' | 'config'>;
+type Named = Pick<ScheduleValue, 'scheduleId'>;
+
+/** With so many open moves, no further schedule leaves. So a target that does not answer freezes few of them. */
+const OPEN_MOVES_MAX = 100;
+
+/** Whether no time starts: after a restore, and while the fleet does not count on this cluster, others may have its schedules. */
+export function areSchedulesHeld({ state: { fleet, timeline }, config }: Place): boolean {
+  if (timeline.isPaused) return true;
+  if (fleet.list === undefined) return false;
+  const state = entryOf(fleet.list, clusterIdOf(config))?.state;
+  return fleet.isRestored || (state !== 'active' && state !== 'draining');
+}
+
+/** The id of the cluster that a schedule belongs to. */
+export function clusterOfSchedule({ state: { fleet }, config }: Place, { scheduleId }: Named): number {
+  const owner = fleet.list === undefined ? -1 : ownerOf(fleet.list, scheduleText(scheduleId));
+  return owner < 0 ? clusterIdOf(config) : owner;
+}
+
+export function isMisplaced(place: Place, value: Named): boolean {
+  const { state, config } = place;
+  if (clusterOfSchedule(place, value) !== clusterIdOf(config)) return true;
+  return (
+    partitionOfMessage(scheduleText(value.scheduleId), state.routing.row?.partitionCount ?? config.firstPartitionCount) !==
+    config.partitionId
+  );
+}
+
+/** Whether another cluster may have a schedule of the same name. */
+export function mayHaveCopy(place: Place, value: Named): boolean {
+  const { list } = place.state.fleet;
+  if (list === undefined) return false;
+  return clusterOfSchedule(place, value) !== clusterIdOf(place.config) || formerOwnersOf(list, scheduleText(value.scheduleId)).length > 0;
+}
+
+/** An index of due dates. It looks at all schedules only after a change of the routing or of the owners in the fleet. */
+export class DueSchedules {
+  readonly #place: Place;
+  /** The misplaced schedules by key, under the owners in {@link #seen}. */
+  #moves = new DueDates();
+  #seen: { readonly era: FleetList['era'] | undefined; readonly partitionCount: number | undefined } | undefined;
+
+  constructor(place: Place) {
+    this.#place = place;
+    place.state.schedules.table.watch((key, _before, after) => {
+      if (this.#isCurrent) this.#note(key, after?.value);
+      else this.#seen = undefined;
+    });
+  }
+
+  next(): number | undefined {
+    if (this.#isIdle) return undefined;
+    const dates = [this.#place.state.schedules.due.next(), this.#freeMoves > 0 ? this.#currentMoves().next() : undefined];
+    const first = Math.min(...dates.map((date) => date ?? Number.POSITIVE_INFINITY));
+    return Number.isFinite(first) ? first : undefined;
+  }
+
+  /** At most `max` of each kind. `holdsStarts`: schedules only move. */
+  commands(nowMs: number, max: number, holdsStarts: boolean): AnyCommand[] {
+    if (this.#isIdle) return [];
+    const moves = this.#currentMoves().due(nowMs, Math.min(max, this.#freeMoves));
+    const triggers = holdsStarts ? [] : this.#place.state.schedules.due.due(nowMs, max);
+    return [
+      ...triggers.map((key) => dueCommand('SCHEDULE', 'TRIGGER', key)),
+      ...moves.map((key) => dueCommand('SCHEDULE', 'MOVE', Number(key))),
+    ];
+  }
+
+  get #isIdle(): boolean {
+    return this.#place.state.schedules.table.size === 0 || areSchedulesHeld(this.#place);
+  }
+
+  get #freeMoves(): number {
+    return OPEN_MOVES_MAX - this.#place.state.moves.openCount;
+  }
+
+  get #isCurrent(): boolean {
+    const { fleet, routing } = this.#place.state;
+    return this.#seen !== undefined && this.#seen.era === fleet.list?.era && this.#seen.partitionCount === routing.row?.partitionCount;
+  }
+
+  #currentMoves(): DueDates {
+    if (this.#isCurrent) return this.#moves;
+    const { fleet, routing, schedules } = this.#place.state;
+    this.#seen = { era: fleet.list?.era, partitionCount: routing.row?.partitionCount };
+    this.#moves = new DueDates();
+    for (const [key, { value }] of schedules.table.entries()) this.#note(key, value);
+    return this.#moves;
+  }
+
+  #note(key: number, value: ScheduleValue | undefined): void {
+    this.#moves.set(String(key), value !== undefined && isMisplaced(this.#place, value) ? value.progress.moveAtMs : undefined);
+  }
+}

@@ -1,0 +1,67 @@
+/** Tells schedules what has become of their runs. What waits for a run starts in a step of its own. */
+
+import { saysGivenBack } from '../../../protocol/legacy-texts.ts';
+import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
+import { scheduleName, scheduleText } from '../../../protocol/values/schedule.ts';
+import type { Processing } from '../../processing/processing.ts';
+import type { BusinessId } from '../../state/creations.ts';
+import { ScheduleDraft } from './schedule-draft.ts';
+
+const TEXT_PREFIX = scheduleText('');
+
+/** Must be called after each command with the index of its first record. */
+export function noteRunEvents(p: Processing, from: number): void {
+  if (p.state.schedules.table.size === 0) return;
+  for (let at = from; at < p.records.length; at++) {
+    const record = p.records[at] as AnyRecord;
+    if (record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED') noteEnd(p, record);
+    else if (record.valueType === 'INCIDENT') noteIncident(p, record);
+    else if (record.valueType === 'JOB') noteAttempt(p, record);
+    else if (record.valueType === 'RUN' && record.intent === 'FAILED') noteFailedEnd(p, record);
+  }
+}
+
+function noteEnd(p: Processing, { key, intent }: AnyRecord): void {
+  const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(key));
+  draft?.runEnded(intent === 'ELEMENT_COMPLETED' ? 'COMPLETED' : 'CANCELED');
+  draft?.save();
+}
+
+/** The termination that follows no longer finds the schedule. */
+function noteFailedEnd(p: Processing, { key, value }: RecordOf<'RUN'>): void {
+  const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(key));
+  if (draft === undefined) return noteFailure(p, key, value);
+  draft.runEnded('FAILED');
+  draft.runFailed(key);
+  draft.save();
+}
+
+function noteIncident(p: Processing, { intent, value }: RecordOf<'INCIDENT'>): void {
+  const runKey = value.elementInstancePath[0]?.[0] ?? value.processInstanceKey;
+  const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(runKey));
+  draft?.noteIncidents();
+  draft?.save();
+  if (draft === undefined && intent === 'CREATED') noteFailure(p, runKey, p.state.creations.get(runKey)?.value);
+}
+
+/** A schedule follows only its last run. An earlier one finds it by its business id. */
+function noteFailure(p: Processing, runKey: number, run: BusinessId | undefined): void {
+  const { schedules } = p.state;
+  if (run?.businessId.startsWith(TEXT_PREFIX) !== true) return;
+  const draft = ScheduleDraft.of(p, schedules.keyOf(scheduleName(run.tenantId, run.businessId.slice(TEXT_PREFIX.length))));
+  if (draft?.value.settings.processId !== run.bpmnProcessId) return;
+  draft.runFailed(runKey);
+  draft.save();
+}
+
+/** The error stays with the job, where an erasure finds it. */
+function noteAttempt(p: Processing, { intent, value }: RecordOf<'JOB'>): void {
+  const isFailure = intent === 'FAILED' && value.retries > 0 && !saysGivenBack(value.errorMessage);
+  if (!isFailure && intent !== 'COMPLETED' && intent !== 'PARKED') return;
+  const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(value.processInstanceKey));
+  if (draft === undefined) return;
+  const { lastRun } = draft.progress;
+  if (!isFailure && lastRun.failedAttempts === 0) return;
+  draft.progress.lastRun = { ...lastRun, failedAttempts: isFailure ? lastRun.failedAttempts + 1 : 0 };
+  draft.save();
+}

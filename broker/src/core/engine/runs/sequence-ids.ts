@@ -1,0 +1,32 @@
+/** What ENQUEUE does about an id within a sequence. It is held under the text of the sequence, so one partition decides about both. */
+import { verdict } from '../../protocol/claim.ts';
+import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
+import { type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import type { Processing } from '../processing/processing.ts';
+import { refuseEra } from '../routing/claims.ts';
+import { redirectMessage } from '../routing/routing.ts';
+import { holderOf, idInSequence } from './held-ids.ts';
+import { hasStayed } from './referrals.ts';
+
+type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
+
+/** Answers or refuses a command whose id is taken, or sends it to the partition that knows. Undefined: its run may join the sequence. */
+export function admitId(p: Processing, value: Creation, isForwarded: boolean): 'answered' | Rejection | undefined {
+  const { id, ifExists } = value.enqueued.inSequence;
+  if (id === '') return undefined;
+  const runKey = holderOf(p, idInSequence(value))?.runKey;
+  if (runKey === undefined) return isForwarded ? undefined : toOwner(p, value);
+  const isOpen = partitionOfKey(runKey) === p.config.partition && p.state.creations.get(counterOfKey(runKey)) !== undefined;
+  if (ifExists === 'RESTART' && !isOpen) return undefined;
+  if (ifExists !== 'KEEP') return rejection('ALREADY_EXISTS', `Expected the id '${id}' to be free, but run ${runKey} has it`);
+  const isStopped = isOpen ? p.state.incidents.isAnyIn(counterOfKey(runKey)) : hasStayed(p, runKey);
+  p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, { enqueued: { ...value.enqueued, runKey }, isStopped }));
+  return 'answered';
+}
+
+/** The ids have left with the hold of their sequence, even if its runs are still here. */
+function toOwner(p: Processing, value: Creation): Rejection | undefined {
+  const hasLeft = value.claim === 'IF_HELD' && holderOf(p, value) === undefined;
+  return redirectMessage(p, value.businessId) ?? (hasLeft ? (refuseEra(p, value) ?? verdict('notHeld')) : undefined);
+}

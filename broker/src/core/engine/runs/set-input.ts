@@ -1,0 +1,14 @@
+/** Replaces the input of an open run. */
+
+import { assignBuckets } from '../jobs/limits/job-keys.ts';
+import type { Processing } from '../processing/processing.ts';
+import { replaceLocal } from '../processing/variables.ts';
+import type { OpenRun } from './open-run.ts';
+
+export function setInput(p: Processing, { instance, jobKey }: OpenRun, input: string): void {
+  replaceLocal(p, instance, instance.key, input);
+  // The key of a limit may depend on the input.
+  const job = p.state.jobs.get(jobKey)?.value;
+  const limit = job && p.state.jobLimits.ofJob(job.type, job.run.queue);
+  if (limit !== undefined) assignBuckets(p, limit, [jobKey]);
+}

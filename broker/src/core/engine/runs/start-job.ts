@@ -1,0 +1,135 @@
+/** Starts the instance of an enqueued job. */
+import { isJobDefinition, JOB_TASK_ID, jobProcessId } from '../../protocol/job-definition.ts';
+import { partsOfJobId } from '../../protocol/job-id.ts';
+import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
+import { type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import {
+  DEFAULT_RUN_OPTIONS,
+  DEFAULTS_BY_UNSET,
+  hasRunDefaults,
+  type JobOptions,
+  type RunOptions,
+  runOptions,
+} from '../../protocol/values/job-options.ts';
+import { type NewInstance, processValue } from '../bpmn/lifecycle/start.ts';
+import { createJob, type JobPlan } from '../jobs/jobs.ts';
+import { contextOf, type ElementContext, valueInScope } from '../processing/element-context.ts';
+import type { Processing } from '../processing/processing.ts';
+import type { ProcessRow } from '../state/definitions.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+
+const NO_HEADERS = {};
+
+/** The queues in which runs of one type and tenant wait on a partition. Each activation looks at all of them. */
+const QUEUES_MAX = 100;
+
+/** What only some runs begin with. */
+export interface RunStart {
+  readonly id?: string;
+  readonly isBlocked?: boolean;
+  /** The idempotency key of the run that it continues. */
+  readonly jobId?: string;
+}
+
+const PLAIN: RunStart = {};
+
+/** The definition of a job type. If there is none, the gateway deploys it and repeats the command. */
+export function jobDefinitionOf(p: Processing, tenantId: string, type: string): ProcessRow | Rejection {
+  return jobDefinitionWithId(p, tenantId, jobProcessId(type));
+}
+
+/** Does the same as {@link jobDefinitionOf} for the id of the process. */
+export function jobDefinitionWithId(p: Processing, tenantId: string, processId: string): ProcessRow | Rejection {
+  const row = p.state.definitions.latest(tenantId, processId);
+  if (row === undefined)
+    return rejection('NOT_FOUND', `Expected to find the generated process '${processId}', but none found`, DEFINITION_NOT_FOUND);
+  return isJobDefinition(row.value) ? row : rejection('INVALID_STATE', takenProblem(processId));
+}
+
+/** Says that a deployed process has the id that a job type needs. */
+export function takenProblem(processId: string): string {
+  return `Expected the process id '${processId}' to be free for its job type, but a deployed process has it: use another type, or delete that process`;
+}
+
+/**
+ * Activates an instance of a job definition, whose variables are written already, and creates its job. The start event is skipped,
+ * and nothing is queued: so the options need not be stored.
+ */
+export function startJob(p: Processing, instance: NewInstance, options: JobOptions, start: RunStart = PLAIN): void {
+  const { processInstanceKey, processDefinitionKey } = instance;
+  const process = processValue(p, instance);
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', processInstanceKey, process);
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', processInstanceKey, process);
+  const task = p.models.element(processDefinitionKey, JOB_TASK_ID);
+  const value = valueInScope(p.state.elements.get(processInstanceKey) as ElementInstanceRow, task);
+  const { key } = p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', p.nextKey(), value);
+  createJob(contextOf(p, key) as ElementContext, planOf(p, processDefinitionKey, options, start), membersOf(p, options, start));
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);
+}
+
+export function refuseQueue(
+  p: Processing,
+  { tenantId, enqueued }: Value<'PROCESS_INSTANCE_CREATION'>,
+  definitionKey: number,
+): Rejection | undefined {
+  if (enqueued.queue === '') return undefined;
+  const type = p.models.element(definitionKey, JOB_TASK_ID).name;
+  const used = p.state.jobs.lanes.turnsOf(tenantId, type);
+  if (used.length < QUEUES_MAX || used.some(({ queue }) => queue === enqueued.queue)) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected runs of '${type}' to wait in at most ${QUEUES_MAX} queues, but there would be more: use one queue, and a limit with 'by'`,
+  );
+}
+
+export function planOf(p: Processing, definitionKey: number, options: JobOptions, start: RunStart): JobPlan {
+  const { attempts: retries, priority, backoffFromMs: fromMs, backoffToMs: toMs } = options;
+  return {
+    type: p.models.element(definitionKey, JOB_TASK_ID).name,
+    retries,
+    priority,
+    headers: NO_HEADERS,
+    backoff: { fromMs, toMs },
+    delayMs: delayOf(p, options),
+    isBlocked: start.isBlocked === true,
+  };
+}
+
+export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> {
+  const run = runOptionsOf(options, id);
+  if (!jobId) return { enqueuedAt: p.nowMs, run, customHeaders: NO_HEADERS };
+  // It has the idempotency keys of the run that it continues, so it must not take the input of another call.
+  return {
+    enqueuedAt: p.nowMs,
+    run: { ...run, hasRestarted: true },
+    ...partsOfJobId(jobId, p.state.partition.level),
+  };
+}
+
+/** Runs without options share one object, which a batch of records has only once. */
+export function runOptionsOf(options: JobOptions, id: string): RunOptions {
+  const { id: inner } = options.inSequence;
+  if (id === '' && inner === '') {
+    if (hasRunDefaults(options, DEFAULT_RUN_OPTIONS)) return DEFAULTS_BY_UNSET[options.unsetOptions] ?? DEFAULT_RUN_OPTIONS;
+    if (hasRunDefaults(options) && options.unsetOptions === 0) return runOptions.initial;
+  }
+  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
+  return runOptions.complete({
+    id: id || inner,
+    isInSequence: inner !== '',
+    attempts,
+    failsWhenExhausted,
+    edition: options.edition,
+    unsetOptions: options.unsetOptions,
+    keepIdMs,
+    keepCompletedMs,
+    keepFailedMs,
+    queue,
+  });
+}
+
+/** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */
+export function delayOf({ nowMs }: Processing, { delayMs, debounceMs, debounceMaxMs, atMs }: JobOptions, firstCallMs = nowMs): number {
+  return Math.max(delayMs, atMs - nowMs, debounceMaxMs < 0 ? debounceMs : Math.min(debounceMs, firstCallMs + debounceMaxMs - nowMs));
+}

@@ -1,0 +1,66 @@
+/** Appliers of FAILED_RUN. */
+import { documentOfVariables } from '../../../protocol/document.ts';
+import type { failedRun } from '../../../protocol/values/failed-run.ts';
+import { EDITION } from '../../../protocol/values/job-options.ts';
+import { isOutdatedBy } from '../../../protocol/values/run.ts';
+import { packOutcomes } from '../fan-out-outcomes.ts';
+import type { Entry } from '../journals.ts';
+import { taskOfRun } from '../run-state.ts';
+import type { State } from '../state.ts';
+import { type Appliers, noStateChange } from './applier.ts';
+
+export const failedRunEvents: Appliers<'FAILED_RUN'> = {
+  KEPT(state, { key, value }) {
+    const { elements, variables, journals } = state;
+    elements.require(key);
+    const taskKey = taskOfRun(elements, key);
+    const jobKey = elements.get(taskKey)?.jobKey ?? -1;
+    const messageKeys = journals
+      .mailboxOf(key)
+      .keys()
+      .sort((one, other) => one - other);
+    state.failedRuns.add({
+      ...value,
+      view: { ...value.view, input: documentOfVariables(variables.of(key).values()) },
+      checkpoint: documentOfVariables(variables.of(taskKey).values()),
+      entries: [...journals.of(jobKey).keys(), ...messageKeys].map((entryKey) => keptEntryOf(state, entryKey)),
+    });
+  },
+  LINKED({ failedRuns }, { key, value }) {
+    // A new row, so that links are in the order of the retries.
+    failedRuns.replace(key);
+    failedRuns.add(value);
+  },
+  MAILED({ failedRuns }, { key, value: { entries } }) {
+    const run = failedRuns.ofRun(key)?.value;
+    if (run === undefined) return;
+    failedRuns.replace(key, {
+      ...run,
+      view: { ...run.view, unreadMessages: run.view.unreadMessages + entries.length },
+      // Only this row has the message, so the limit must not drop it.
+      options: { ...run.options, edition: EDITION },
+      entries: [...run.entries, ...entries],
+      hasLateMail: true,
+    });
+  },
+  SEALED({ failedRuns }, { key, value: { sealedUntil, sealedBy } }) {
+    const run = failedRuns.ofRun(key)?.value;
+    if (run !== undefined) failedRuns.replace(key, { ...run, sealedUntil, sealedBy });
+  },
+  DROPPED: ({ failedRuns }, { key }) => failedRuns.replace(key),
+  ANSWERED: noStateChange,
+};
+
+export const supersedeFailedRun: Appliers<'RUN'>['SUPERSEDED'] = ({ failedRuns }, { key, value: { states } }) => {
+  const run = failedRuns.ofRun(key)?.value;
+  if (run !== undefined) failedRuns.replace(key, { ...run, isSuperseded: true, isOutdated: run.isOutdated || isOutdatedBy(states) });
+};
+
+function keptEntryOf({ journals }: State, entryKey: number): (typeof failedRun.codec.initial.entries)[number] {
+  const entry = journals.entries.get(entryKey)?.value as Entry;
+  const { kind, name, occurrence, isFailed, failureType, failureMessage, failureCode, target, correlationKey } = entry;
+  const { form, order, startTime, endTime, openedAfter } = entry;
+  const value = form !== 'FAN_OUT' ? entry.value : ((order > 0 ? packOutcomes(journals, entry) : undefined) ?? '');
+  const failure = { isFailed, failureType, failureMessage, failureCode };
+  return { kind, name, occurrence, value, ...failure, target, correlationKey, form, order, startTime, endTime, openedAfter };
+}

@@ -1,0 +1,55 @@
+/** Appliers of limits, of the keys of their jobs, and of permits. */
+import type { RecordOf } from '../../../protocol/record.ts';
+import { deleteBuckets, keyRevisionOf } from '../job-limits.ts';
+import type { State } from '../state.ts';
+import type { Appliers } from './applier.ts';
+
+/** Appliers of JOB_LIMIT. */
+export const jobLimitEvents: Appliers<'JOB_LIMIT'> = {
+  CHANGED(state, record) {
+    endRevision(state, record, record.value.keepsRate);
+    state.jobLimits.table.put(record.value.type, record.value);
+  },
+  REMOVED(state, record) {
+    endRevision(state, record, false);
+    state.jobLimits.table.delete(record.value.type);
+  },
+  ADOPTED: (state, { value }) => state.jobLimits.table.put(value.type, value),
+};
+
+/** The permits of the limit before are void. */
+function endRevision(state: State, { key, value, timestampMs }: RecordOf<'JOB_LIMIT'>, keepsRate: boolean): void {
+  if (!state.ownsDefinitions) state.distributions.receive(key);
+  const before = state.jobLimits.get(value.type);
+  if (before === undefined) return;
+  deleteBuckets(state.jobs.lanes.holdings, before);
+  if (!keepsRate) return deleteBuckets(state.permitPools.table, before);
+  for (const [bucket, { arrivalUs }] of [...state.permitPools.table.entries()])
+    if (keyRevisionOf(bucket) === before.keyRevision)
+      state.permitPools.put({ bucket, shares: [], arrivalUs, isPooled: false }, timestampMs);
+}
+
+/** Appliers of JOB_LIMIT_KEY. */
+export const jobLimitKeyEvents: Appliers<'JOB_LIMIT_KEY'> = {
+  ASSIGNED({ jobs }, { value: { jobKeys, buckets } }) {
+    for (const [index, key] of jobKeys.entries()) {
+      jobs.requireFrom(jobKeys, index);
+      const job = jobs.get(key);
+      if (job !== undefined) jobs.put(key, job.state, job.value, buckets[index]);
+    }
+  },
+};
+
+/** Appliers of JOB_PERMIT. */
+export const jobPermitEvents: Appliers<'JOB_PERMIT'> = {
+  SENT: (state, { value, timestampMs }) => state.permitLinks.sent(value.partitionId, value.notes, timestampMs),
+  RECEIVED: (state, { value, timestampMs }) =>
+    state.permitLinks.received(value.partitionId, value.sequence, value.acknowledged, timestampMs),
+  REPEATED: (state, { value, timestampMs }) => state.permitLinks.repeated(value.partitionId, timestampMs),
+  HOLDINGS_CHANGED(state, { value }) {
+    for (const holding of value.holdings) state.jobs.lanes.putHolding(holding);
+  },
+  POOLS_CHANGED(state, { value, timestampMs }) {
+    for (const pool of value.pools) state.permitPools.put(pool, timestampMs);
+  },
+};

@@ -1,0 +1,200 @@
+/** Appliers of jobs, user tasks and incidents: they come, change and go. */
+
+import type { RecordOf } from '../../../protocol/record.ts';
+import type { Value } from '../../../protocol/value-types.ts';
+import { leasedJob, leaseTokenOf } from '../../../protocol/values/job.ts';
+import type { JobState, UserTaskState } from '../jobs.ts';
+import { discardOpenParts, keepOpenParts } from '../output-parts.ts';
+import { JOB_STATE_AFTER } from '../run-state.ts';
+import type { State } from '../state.ts';
+import type { Appliers } from './applier.ts';
+
+type Record = RecordOf<'JOB'>;
+
+/**
+ * What stands in the place of the element id of a job whose error nobody catches, as in
+ * Zeebe 8.6.
+ */
+export const NO_CATCH_EVENT_FOUND = 'NO_CATCH_EVENT_FOUND';
+
+/** Appliers of JOB. */
+export const jobEvents: Appliers<'JOB'> = {
+  CREATED(state, record) {
+    state.jobs.put(record.key, JOB_STATE_AFTER.CREATED(), record.value);
+    const element = state.elements.get(record.value.elementInstanceKey);
+    if (element !== undefined) state.elements.setJob(element, record.key);
+  },
+  COMPLETED: removeJob,
+  TIMED_OUT: changeState,
+  FAILED(state, record) {
+    changeState(state, { ...record, value: { ...record.value, stackTrace: '' } });
+    if (record.value.retries > 0) discardOpenParts(state, record.key, record.value);
+  },
+  RETRIES_UPDATED: updateValue,
+  CANCELED: removeJob,
+  ERROR_THROWN(state, record) {
+    // Caught: the job has done its part. Uncaught: it stays, for the incident to bring it back.
+    if (record.value.elementId === NO_CATCH_EVENT_FOUND)
+      changeState(state, { ...record, value: { ...record.value, elementId: elementIdOf(state, record) } });
+    else removeJob(state, record);
+  },
+  RECURRED_AFTER_BACKOFF: changeState,
+  YIELDED(state, record) {
+    changeState(state, record);
+    state.jobs.lanes.refund(state.jobs.get(record.key), record.timestampMs);
+  },
+  TIMEOUT_UPDATED: updateValue,
+  MIGRATED: updateValue,
+  UPDATED: updateValue,
+  PRIORITY_UPDATED(state, record) {
+    // The queues read the priority when a job enters them.
+    if (state.jobs.get(record.key)?.state !== 'ACTIVATABLE') return updateValue(state, record);
+    updateJob(state, record, 'SUSPENDED');
+    updateJob(state, record, 'ACTIVATABLE');
+  },
+  CHECKPOINT_SAVED: (state, { key, value }) => keepOpenParts(state, key, value),
+  HANDED_OVER: updateValue,
+  DELAYED: changeState,
+  POSTPONED: changeState,
+  PARKED: changeState,
+  UNPARKED: changeState,
+};
+
+/** Appliers of JOB_BATCH. */
+export const jobBatchEvents: Appliers<'JOB_BATCH'> = {
+  ACTIVATED(state, record) {
+    for (const key of record.value.jobKeys) {
+      const job = state.jobs.get(key);
+      if (job === undefined) continue;
+      const leased = leasedJob(job.value, record.value, record.timestampMs);
+      leased.leaseToken = leaseTokenOf(record.value, key);
+      leased.lostLeasesMax = record.value.lostLeasesMax;
+      leased.gateway = record.value.gateway;
+      state.jobs.put(key, 'ACTIVATED', leased);
+    }
+  },
+};
+
+function elementIdOf(state: State, record: Record): string {
+  return state.elements.get(record.value.elementInstanceKey)?.elementId ?? record.value.elementId;
+}
+
+function changeState(state: State, record: Record): void {
+  updateJob(state, record, JOB_STATE_AFTER[record.intent as keyof typeof JOB_STATE_AFTER](record.value));
+}
+
+function updateJob(state: State, record: Record, next: JobState): void {
+  if (state.jobs.get(record.key) !== undefined) state.jobs.put(record.key, next, { ...record.value, variables: '{}' });
+}
+
+function updateValue(state: State, record: Record): void {
+  const row = state.jobs.get(record.key);
+  if (row !== undefined) state.jobs.put(record.key, row.state, { ...record.value, variables: '{}' });
+}
+
+function removeJob(state: State, record: Record): void {
+  state.jobs.delete(record.key);
+  state.journals.removeJob(record.key);
+  const element = state.elements.get(record.value.elementInstanceKey);
+  if (element === undefined) return;
+  const isListener = record.value.jobKind === 'EXECUTION_LISTENER' && record.intent === 'COMPLETED';
+  if (record.value.jobKind === 'TASK_LISTENER' && record.intent === 'COMPLETED') taskListenerDone(state, element.userTaskKey);
+  state.elements.setJob(element, element.jobKey === record.key ? -1 : element.jobKey, element.listenersDone + (isListener ? 1 : 0));
+}
+
+function taskListenerDone(state: State, userTaskKey: number): void {
+  const task = state.userTasks.get(userTaskKey);
+  if (task !== undefined) state.userTasks.put(userTaskKey, { ...task, listenersDone: task.listenersDone + 1 });
+}
+
+type UserTaskRecord = RecordOf<'USER_TASK'>;
+
+/** Appliers of USER_TASK: tasks come, change in two steps with listeners in between, and go. */
+export const userTaskEvents: Appliers<'USER_TASK'> = {
+  CREATING(state, record) {
+    state.userTasks.put(record.key, { state: 'CREATING', value: record.value, draft: record.value, listenersDone: 0 });
+    linkUserTask(state, record, record.key);
+  },
+  CREATED: transitionEnded,
+  COMPLETING: (state, record) => transitionStarted(state, record, 'COMPLETING'),
+  COMPLETED: removeUserTask,
+  CANCELING: (state, record) => transitionStarted(state, record, 'CANCELING'),
+  CANCELED: removeUserTask,
+  ASSIGNING: (state, record) => transitionStarted(state, record, 'ASSIGNING'),
+  ASSIGNED: transitionEnded,
+  UPDATING: (state, record) => transitionStarted(state, record, 'UPDATING'),
+  UPDATED: transitionEnded,
+  MIGRATED: (state, record) => migrateUserTask(state, record, valueWithoutRequest(record.value)),
+  COMPLETION_DENIED: transitionDenied,
+  CORRECTED(state, record) {
+    const row = state.userTasks.get(record.key);
+    if (row !== undefined) state.userTasks.put(record.key, { ...row, draft: record.value });
+  },
+  ASSIGNMENT_DENIED: transitionDenied,
+  CLAIMING: (state, record) => transitionStarted(state, record, 'ASSIGNING'),
+  UPDATE_DENIED: transitionDenied,
+};
+
+function transitionStarted(state: State, record: UserTaskRecord, next: UserTaskState): void {
+  const row = state.userTasks.get(record.key);
+  if (row !== undefined) state.userTasks.put(record.key, { ...row, state: next, draft: record.value, listenersDone: 0 });
+}
+
+function transitionEnded(state: State, record: UserTaskRecord): void {
+  state.userTasks.put(record.key, { state: 'CREATED', value: valueWithoutRequest(record.value), draft: undefined, listenersDone: 0 });
+}
+
+/** What was asked for is no property of the task. */
+function valueWithoutRequest(value: Value<'USER_TASK'>): Value<'USER_TASK'> {
+  return { ...value, action: '', changedAttributes: [], variables: '{}', deniedReason: '', variableSemantics: 'NONE' };
+}
+
+function migrateUserTask(state: State, record: UserTaskRecord, value: Value<'USER_TASK'>): void {
+  const row = state.userTasks.get(record.key);
+  if (row === undefined) return;
+  const { bpmnProcessId, processDefinitionKey, processDefinitionVersion, elementId } = value;
+  const draft = row.draft && { ...row.draft, bpmnProcessId, processDefinitionKey, processDefinitionVersion, elementId };
+  state.userTasks.put(record.key, { ...row, value, draft });
+}
+
+function transitionDenied(state: State, record: UserTaskRecord): void {
+  const row = state.userTasks.get(record.key);
+  if (row !== undefined) state.userTasks.put(record.key, { ...row, state: 'CREATED', draft: undefined, listenersDone: 0 });
+}
+
+function removeUserTask(state: State, record: UserTaskRecord): void {
+  state.userTasks.delete(record.key);
+  linkUserTask(state, record, -1);
+}
+
+function linkUserTask(state: State, record: UserTaskRecord, userTaskKey: number): void {
+  const { elementInstanceKey } = record.value;
+  if (state.elements.get(elementInstanceKey) !== undefined) state.elements.change(elementInstanceKey, { userTaskKey });
+}
+
+/** Listeners that run while an element is terminated. */
+const ENDING: ReadonlySet<string | undefined> = new Set(['CANCELING', 'CANCEL']);
+
+/**
+ * Appliers of INCIDENT. No worker gets a job that has an incident; when it is resolved the job is
+ * activatable again.
+ */
+export const incidentEvents: Appliers<'INCIDENT'> = {
+  CREATED(state, record) {
+    state.incidents.table.put(record.key, { value: record.value });
+    const job = state.jobs.get(record.value.jobKey);
+    if (job?.state === 'ACTIVATABLE') state.jobs.put(record.value.jobKey, 'FAILED', job.value);
+  },
+  RESOLVED(state, record) {
+    state.incidents.table.delete(record.key);
+    const job = state.jobs.get(record.value.jobKey);
+    const element = state.elements.get(record.value.elementInstanceKey);
+    const isOpen = job?.state === 'FAILED' || job?.state === 'ERROR_THROWN';
+    // A job goes with its element, but for those that the end of the element waits for.
+    const isAwaited = element?.state !== 'TERMINATING' || ENDING.has(job?.value.jobListenerEventType);
+    if (job === undefined || !isOpen || element === undefined || !isAwaited) return;
+    state.jobs.put(record.value.jobKey, 'ACTIVATABLE', job.value);
+    discardOpenParts(state, record.value.jobKey, job.value);
+  },
+  MIGRATED: (state, record) => state.incidents.table.put(record.key, { value: record.value }),
+};

@@ -1,0 +1,64 @@
+/** Appliers of the entries of journals. */
+
+import type { RecordOf } from '../../../protocol/record.ts';
+import type { Entry, EntryRow } from '../journals.ts';
+import { entrySettled, entryWithdrawn } from '../output-parts.ts';
+import type { State } from '../state.ts';
+import type { Appliers } from './applier.ts';
+
+export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
+  OPENED(state, record) {
+    putEntry(state, record);
+    if (record.value.calledInstanceKey >= 0) state.journals.calls.put(record.value.calledInstanceKey, { entryKey: record.key });
+  },
+  SETTLED(state, record) {
+    putEntry(state, record);
+    if (record.value.order > 0) entrySettled(state, record.value);
+    if (record.value.kind !== 'STEP') return;
+    forgetLostLeases(state, record.value);
+    if (record.value.occurrence > 1) forgetEarlierFailure(state, record.value);
+  },
+  WITHDRAWN(state, { key, value }) {
+    state.elements.require(value.processInstanceKey);
+    if (value.form === 'FAN_OUT')
+      for (const part of state.journals.loaded(state.journals.of(value.jobKey).fanOuts.keys(value.fanOutNumber)))
+        state.journals.entries.delete(part);
+    state.journals.entries.delete(key);
+    if (value.order > 0) entryWithdrawn(state, value);
+    if (value.form !== 'PLAIN') state.sizes.note(value.processInstanceKey);
+  },
+};
+
+/** A job that gets on is not the one that kills its workers. Only a step of the handler takes it past the one that was cut off. */
+function forgetLostLeases({ jobs }: State, { jobKey, name, order }: Entry): void {
+  const job = jobs.get(jobKey);
+  if (job?.state !== 'ACTIVATED' || (job.value.lostLeases === 0 && !job.value.wasCutOff)) return;
+  const wasCutOff = job.value.wasCutOff && (order < 0 || name.startsWith('millrace:'));
+  jobs.put(jobKey, job.state, { ...job.value, lostLeases: 0, wasCutOff });
+}
+
+/** No replay reads the message of a try that another has followed, and a step that polls would fill the journal with them. */
+function forgetEarlierFailure({ journals }: State, { jobKey, kind, name, occurrence, order }: Entry): void {
+  const journal = journals.of(jobKey);
+  const key = journal.edition > 0 && order > 0 ? journal.keyOf({ kind, name, occurrence: occurrence - 1 }) : undefined;
+  const earlier = journals.entries.get(key ?? -1)?.value;
+  if (key !== undefined && earlier?.isFailed) journals.entries.put(key, { value: { ...earlier, failureMessage: '' } });
+}
+
+/** Applies RUN INHERITED. The messages keep their keys, and so their order. */
+export function inheritMailbox({ elements, jobs, journals }: State, { key: processInstanceKey, value: run }: RecordOf<'RUN'>): void {
+  elements.require(run.processInstanceKey);
+  const owner = { processInstanceKey, jobKey: run.jobKey, elementInstanceKey: jobs.get(run.jobKey)?.value.elementInstanceKey ?? -1 };
+  const messages = journals
+    .mailboxOf(run.processInstanceKey)
+    .keys()
+    .map((key) => [key, journals.entries.get(key) as EntryRow] as const);
+  journals.removeMailbox(run.processInstanceKey);
+  for (const [key, { value }] of messages) journals.entries.put(key, { value: { ...value, ...owner } });
+}
+
+function putEntry(state: State, { key, value }: RecordOf<'JOURNAL_ENTRY'>): void {
+  state.elements.require(value.processInstanceKey);
+  state.journals.entries.put(key, { value });
+  state.sizes.note(value.processInstanceKey);
+}

@@ -1,0 +1,28 @@
+/** Appliers of LINKED_CLUSTER and FLEET_DELIVERY. */
+import { countAttempt } from '../resending.ts';
+import type { Appliers } from './applier.ts';
+
+export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {
+  CHANGED: (state, { value }) => state.linkedClusters.table.put(value.clusterId, { value }),
+  // Another cluster with this id may count its keys from the beginning.
+  FORGOTTEN(state, { value: { clusterId, keepsReceived } }) {
+    state.linkedClusters.table.delete(clusterId);
+    state.settledSubscriptions.forgetCluster(clusterId);
+    if (!keepsReceived) state.fleetDeliveries.received.forgetCluster(clusterId);
+  },
+};
+
+export const fleetDeliveryEvents: Appliers<'FLEET_DELIVERY'> = {
+  QUEUED(state, { key, value }) {
+    state.fleetDeliveries.table.put(key, { value, sent: undefined });
+    if (value.messageKey >= 0) for (const rows of [state.messages, state.runIds]) rows.markLeaving(value.messageKey);
+  },
+  BUFFER_MOVING: () => undefined,
+  SENDING(state, { key, timestampMs }) {
+    const row = state.fleetDeliveries.table.get(key);
+    if (row !== undefined) state.fleetDeliveries.table.put(key, { value: row.value, sent: countAttempt(timestampMs, row.sent) });
+  },
+  RECEIVED: (state, { value }) => state.fleetDeliveries.received.add(value),
+  ACKNOWLEDGED: (state, { key }) => state.fleetDeliveries.table.delete(key),
+  HANDED_OVER: (state, { key, value }) => state.messages.correlate(key, value.onlyProcessId),
+};

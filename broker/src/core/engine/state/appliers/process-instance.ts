@@ -1,0 +1,203 @@
+/**
+ * Appliers of PROCESS_INSTANCE and VARIABLE: element instances and their variables come, change and
+ * go.
+ */
+
+import { documentOfVariables } from '../../../protocol/document.ts';
+import { isJobDefinition } from '../../../protocol/job-definition.ts';
+import { counterOfKey } from '../../../protocol/key.ts';
+import type { RecordOf } from '../../../protocol/record.ts';
+import { EARLY_LEVEL } from '../../../protocol/values/message.ts';
+import { JOINING_GATEWAYS } from '../../../protocol/values/process-instance.ts';
+import { REQUEST_IN_CREATION_LEVEL, REQUEST_IN_ID_LEVEL } from '../../upgrade/applier-levels.ts';
+import { type ElementInstanceRow, type ElementState, newElementRow } from '../element-instances.ts';
+import { idOfCreation } from '../failed-runs.ts';
+import { notesRequest, type RequestEvent } from '../requests.ts';
+import type { State } from '../state.ts';
+import { variableRowOf } from '../variables.ts';
+import { type Appliers, noStateChange } from './applier.ts';
+
+type Record = RecordOf<'PROCESS_INSTANCE'>;
+
+/** Appliers of PROCESS_INSTANCE: element instances come, change and go. */
+export const processInstanceEvents: Appliers<'PROCESS_INSTANCE'> = {
+  SEQUENCE_FLOW_TAKEN(state, record) {
+    const { flowScopeKey, elementId, targetElementId } = record.value;
+    state.elements.takeFlow(flowScopeKey, targetElementId, elementId);
+  },
+  ELEMENT_ACTIVATING: activating,
+  ELEMENT_ACTIVATED(state, record) {
+    enterPhase(state, record, 'ACTIVATED');
+    const { loopSize, processInstanceKey } = record.value;
+    state.sizes.note(processInstanceKey);
+    if (loopSize >= 0) state.elements.change(record.key, { loop: { completed: 0, terminated: 0, size: loopSize } });
+  },
+  ELEMENT_COMPLETING: (state, record) => enterPhase(state, record, 'COMPLETING'),
+  ELEMENT_COMPLETED: ended,
+  ELEMENT_TERMINATING: (state, record) => enterPhase(state, record, 'TERMINATING'),
+  ELEMENT_TERMINATED: ended,
+  ELEMENT_MIGRATED(state, record) {
+    const { processDefinitionKey, bpmnProcessId, version, elementId, flowScopeKey } = record.value;
+    state.elements.change(record.key, { processDefinitionKey, bpmnProcessId, version, elementId, flowScopeKey });
+  },
+  ANCESTOR_MIGRATED: () => {},
+  SEQUENCE_FLOW_DELETED: (state, { value }) => state.elements.deleteFlow(value.flowScopeKey, value.elementId),
+};
+
+function enterPhase(state: State, record: Record, next: ElementState): void {
+  state.elements.enterPhase(record.key, next);
+}
+
+function activating(state: State, record: Record): void {
+  const { value } = record;
+  const scope = state.elements.get(value.flowScopeKey);
+  state.elements.table.put(record.key, newRow(state, record));
+  if (scope !== undefined) enterScope(state, record, scope);
+  const undone = value.bpmnEventType === 'COMPENSATION' ? state.compensations.ofHandler(record.key) : undefined;
+  if (undone !== undefined) state.compensations.put(undone.key, 'HANDLING', undone.value);
+  if (value.flowScopeKey < 0 && value.parentElementInstanceKey >= 0) {
+    if (!state.journals.isCalled(record.key)) state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: record.key });
+    state.creations.addCalled(record.key, value.bpmnProcessId, value.parentProcessInstanceKey);
+    if (value.callRootKey >= 0) state.sizes.addCalled(record.key, value.callRootKey);
+  }
+}
+
+function enterScope(state: State, record: Record, scope: ElementInstanceRow): void {
+  const { value } = record;
+  state.elements.consumeFlows(scope.key, value.elementId, JOINING_GATEWAYS.has(value.bpmnElementType));
+  if (scope.elementType === 'MULTI_INSTANCE_BODY' && scope.elementId === value.elementId) {
+    state.elements.change(scope.key, { loopCounter: scope.loopCounter + 1 });
+    state.elements.change(record.key, { loopCounter: scope.loopCounter + 1 });
+  }
+  if (value.bpmnElementType === 'EVENT_SUB_PROCESS') {
+    const pending = state.triggers.firstStarting(scope.key, value.elementId);
+    if (pending !== undefined) state.triggers.table.put(pending.key, { ...pending, scopeKey: record.key });
+  }
+}
+
+function newRow(state: State, record: Record): ElementInstanceRow {
+  const { value } = record;
+  const caller = state.elements.get(value.parentProcessInstanceKey);
+  const row = newElementRow(record.key, value, 'ACTIVATING');
+  if (value.flowScopeKey < 0 && caller !== undefined) row.callDepth = caller.callDepth + 1;
+  row.correlationLock = state.messageStarts.locks.get(record.key)?.correlationKey ?? '';
+  const definition = value.flowScopeKey < 0 && state.partition.level >= EARLY_LEVEL && state.definitions.get(value.processDefinitionKey);
+  // The job of a run has its start.
+  if (definition && !isJobDefinition(definition.value)) row.startedAt = record.timestampMs;
+  return row;
+}
+
+/** Applies PROCESS_INSTANCE_CREATION CREATED. */
+export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
+  const { value } = record;
+  if (!value.isCalled) state.failedRuns.supersede(idOfCreation(value));
+  const { level } = state.partition;
+  const isNoted = level >= REQUEST_IN_ID_LEVEL && notesRequest(value);
+  state.creations.add(value.processInstanceKey, isNoted && level < REQUEST_IN_CREATION_LEVEL ? { ...value, requestId: '' } : value);
+  if (!isNoted) (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
+}
+
+/** Applies PROCESS_INSTANCE_CREATION JOINED. */
+export function runJoined(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
+  const { enqueued } = record.value;
+  if (enqueued.latestWins) state.creations.setOptions(counterOfKey(enqueued.runKey), enqueued);
+  state.requests.remember(record);
+}
+
+function ended(state: State, record: Record): void {
+  const { value } = record;
+  if (record.intent === 'ELEMENT_COMPLETED') completed(state, record);
+  else forgetCompensations(state, record);
+  state.variables.removeScope(record.key);
+  state.triggers.removeScope(record.key);
+  state.elements.clearTakenFlows(record.key);
+  if (value.bpmnElementType === 'MULTI_INSTANCE_BODY') state.loopOutputs.removeBody(record.key);
+  if (value.flowScopeKey < 0) state.journals.removeMailbox(record.key);
+  state.elements.table.delete(record.key);
+  if (value.flowScopeKey >= 0) {
+    leaveScope(state, record);
+    return;
+  }
+  instanceEnded(state, record.key, record.timestampMs, record.intent === 'ELEMENT_TERMINATED');
+  if (state.journals.isCalled(record.key)) state.journals.calls.delete(record.key);
+  else if (value.parentElementInstanceKey >= 0 && state.elements.get(value.parentElementInstanceKey) !== undefined) {
+    state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: -1 });
+  }
+}
+
+/** Removes what other tables keep about a process instance. */
+export function instanceEnded(state: State, key: number, atMs: number, isTerminated = false): void {
+  const creation = isTerminated || state.failedRuns.table.size === 0 ? undefined : state.creations.get(key);
+  if (creation !== undefined && creation.isCalled !== true) state.failedRuns.outdate(idOfCreation(creation.value), key);
+  state.creations.table.delete(key);
+  state.outputs.ended(key, isTerminated, atMs);
+  state.sizes.ended(key);
+  if (state.moves.formerKeys.size > 0) state.moves.formerKeys.delete(key);
+  state.suspensions.instanceEnded(key);
+  state.partition.banned.delete(key);
+  state.messageStarts.locks.delete(key);
+}
+
+/**
+ * What the end of a process leaves to its caller, and that of a wide loop's child to its body; a
+ * terminate end event closes its scope to everything else.
+ */
+function completed(state: State, record: Record): void {
+  const { value, key } = record;
+  const caller = value.flowScopeKey < 0 && !state.journals.isCalled(key) ? state.elements.get(value.parentElementInstanceKey) : undefined;
+  if (value.flowScopeKey < 0) forgetCompensations(state, record);
+  if (caller?.state === 'ACTIVATED') {
+    const variables = documentOfVariables([...state.variables.of(key).values()].filter(({ isInherited }) => !isInherited));
+    state.triggers.table.put(caller.key, {
+      key: caller.key,
+      scopeKey: caller.key,
+      targetElementId: caller.elementId,
+      variables,
+      startsElementId: '',
+    });
+  }
+  if (value.loopOutput !== '') {
+    const loopCounter = state.elements.get(key)?.loopCounter ?? 0;
+    state.loopOutputs.table.put(key, { bodyKey: value.flowScopeKey, loopCounter, output: value.loopOutput });
+  }
+  if (value.bpmnEventType === 'TERMINATE' && state.elements.get(value.flowScopeKey) !== undefined) {
+    state.elements.change(value.flowScopeKey, { interruptedBy: value.elementId });
+    state.elements.clearTakenFlows(value.flowScopeKey);
+  }
+}
+
+/**
+ * What a process instance left to be undone ends with it, whether or not every single piece was
+ * told.
+ */
+function forgetCompensations(state: State, record: Record): void {
+  if (record.value.flowScopeKey >= 0) return;
+  for (const key of state.compensations.ofInstance(record.value.processInstanceKey)) state.compensations.table.delete(key);
+}
+
+function leaveScope(state: State, record: Record): void {
+  const body = state.elements.get(record.value.flowScopeKey);
+  if (body?.elementType !== 'MULTI_INSTANCE_BODY' || body.elementId !== record.value.elementId) return;
+  const counts = body.loop ?? { completed: 0, terminated: 0, size: 0 };
+  const completed = record.intent === 'ELEMENT_COMPLETED' ? 1 : 0;
+  const loop = {
+    completed: counts.completed + completed,
+    terminated: counts.terminated + 1 - completed,
+    size: record.value.loopSize >= 0 ? record.value.loopSize : counts.size,
+  };
+  state.elements.change(body.key, { loop });
+}
+
+/** Appliers of VARIABLE. */
+export const variableEvents: Appliers<'VARIABLE'> = {
+  CREATED: putVariable,
+  UPDATED: putVariable,
+  MIGRATED: noStateChange,
+  DELETED: (state, { value }) => state.variables.remove(value.scopeKey, value.name),
+};
+
+function putVariable(state: State, record: RecordOf<'VARIABLE'>): void {
+  state.variables.put(variableRowOf(record.key, record.value));
+  // Nothing is written into the scope of a loop before its collection holds all outputs.
+  state.loopOutputs.removeBody(record.value.scopeKey);
+}

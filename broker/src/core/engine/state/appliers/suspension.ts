@@ -1,0 +1,67 @@
+/** Appliers of suspensions and of held commands. */
+import type { Value } from '../../../protocol/value-types.ts';
+import type { State } from '../state.ts';
+import { suspensionId } from '../suspensions.ts';
+import { type Appliers, noStateChange } from './applier.ts';
+
+/** Appliers of INSTANCE_SUSPENSION. */
+export const instanceSuspensionEvents: Appliers<'INSTANCE_SUSPENSION'> = {
+  SUSPENDED: (state, { key, value }) => state.suspensions.table.put(suspensionId(value), { key, value }),
+  RESUMED: (state, { value }) => state.suspensions.table.delete(suspensionId(value)),
+};
+
+/** Appliers of SUSPENSION. A receiver also notes that it has processed the distributed command. */
+export const suspensionEvents: Appliers<'SUSPENSION'> = {
+  SUSPENDED(state, { key, value }) {
+    state.suspensions.table.put(suspensionId(value), { key, value });
+    if (!state.ownsDefinitions) state.distributions.receive(key);
+  },
+  RESUMED(state, { key, value }) {
+    state.suspensions.table.delete(suspensionId(value));
+    if (!state.ownsDefinitions) state.distributions.receive(key);
+  },
+};
+
+/** Appliers of HELD_COMMAND. */
+export const heldCommandEvents: Appliers<'HELD_COMMAND'> = {
+  HELD(state, { key, value }) {
+    if (!state.suspensions.held.has(key)) setAside(state, value);
+    state.suspensions.held.put(key, { value });
+  },
+  RELEASED(state, { key, value }) {
+    state.suspensions.held.delete(key);
+    putBack(state, value);
+  },
+  DISCARDED: noStateChange,
+  RETURNED: noStateChange,
+};
+
+/** Appliers of FULL_QUEUE. */
+export const fullQueueEvents: Appliers<'FULL_QUEUE'> = {
+  NOTED: (state, { key, value, timestampMs }) => state.fullQueues.table.put(key, { value, notedAtMs: timestampMs }),
+  CLEARED: (state, { key }) => state.fullQueues.table.delete(key),
+};
+
+/** The state of a job while something of this kind is held for it. */
+const JOB_STATES = { JOB: 'SUSPENDED', OUTCOME: 'REPORTED' } as const;
+
+/** Takes a job from its queue or its lease, and a timer from the due dates. */
+function setAside(state: State, { kind, targetKey }: Value<'HELD_COMMAND'>): void {
+  if (kind === 'JOB' || kind === 'OUTCOME') {
+    const job = state.jobs.get(targetKey);
+    if (job !== undefined) state.jobs.put(targetKey, JOB_STATES[kind], job.value);
+  } else if (kind === 'TIMER') {
+    const timer = state.timers.get(targetKey);
+    if (timer !== undefined) state.timers.table.put(targetKey, { value: timer.value, isHeld: true });
+  }
+}
+
+function putBack(state: State, { kind, targetKey }: Value<'HELD_COMMAND'>): void {
+  if (kind === 'JOB' || kind === 'OUTCOME') {
+    const job = state.jobs.get(targetKey);
+    if (job?.state === JOB_STATES[kind]) state.jobs.put(targetKey, 'ACTIVATABLE', job.value);
+  } else if (kind === 'TIMER') {
+    const timer = state.timers.get(targetKey);
+    if (timer !== undefined) state.timers.table.put(targetKey, { value: timer.value });
+  }
+}
