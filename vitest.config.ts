@@ -1,12 +1,12 @@
 /**
  * Runs the sources directly: with the export condition `source`, the packages of this repository resolve to TypeScript files.
- * Each tier of test/tiers.ts is two projects, such as `unit` and `unit-isolated`.
+ * Each tier of test/support/tiers.ts is two projects, such as `unit` and `unit-isolated`.
  */
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
-import { TIERS, type Tier, testFiles } from './test/tiers.ts';
+import { TIERS, type Tier, testFiles } from './test/support/tiers.ts';
 import { sharedProcessOptions, simulatorOptions } from './tools/scripts/node-options.mjs';
 
-const FILE_CPU = 'test/file-cpu.ts';
+const FILE_CPU = 'test/support/file-cpu.ts';
 
 /**
  * Files share a process, because loading the broker takes longer than most tests. They run in any order, so each must leave modules
@@ -16,7 +16,7 @@ export const sharedProcess = {
   isolate: false,
   execArgv: sharedProcessOptions,
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  setupFiles: [FILE_CPU, 'test/shared-process.ts'],
+  setupFiles: [FILE_CPU, 'test/support/shared-process.ts'],
   sequence: { setupFiles: 'list' as const },
 };
 

@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { succeeds } from '../archive/program.ts';
-import { startS3Server } from '../archive/s3-server.ts';
+import { succeeds } from '../features/archive/program.ts';
+import { startS3Server } from '../features/archive/s3-server.ts';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
 import { LoadedBroker, roundOf } from './load/loaded-broker.ts';
 

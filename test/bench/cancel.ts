@@ -15,9 +15,9 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
-import { asProcesses } from '../cluster/as-processes.ts';
-import { Fleet } from '../cluster/fleet.ts';
 import { TestCluster } from '../faults/cluster.ts';
+import { asProcesses } from '../features/cluster/as-processes.ts';
+import { Fleet } from '../features/cluster/fleet.ts';
 import { Histogram } from './load/histogram.ts';
 import { startProgram } from './worker/client-program.ts';
 

@@ -10,7 +10,7 @@ import { expect, test, vi } from 'vitest';
 import { Engine } from '../../broker/src/core/engine/engine.ts';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
 import type { JobSubscription } from '../../broker/src/shell/partition/replica/partition.ts';
-import { completeCommand, createCommand, deployCommand, newRemains, SimulatedPartition } from '../durability/simulated-partition.ts';
+import { completeCommand, createCommand, deployCommand, newRemains, SimulatedPartition } from '../faults/durability/simulated-partition.ts';
 
 /** A count may be larger than the accepted one by this factor. */
 const GROWTH_MAX = 1.25;

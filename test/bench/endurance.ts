@@ -7,7 +7,7 @@
  * limits the history, which otherwise grows to 10 GB on each broker), `--profile DIR` (CPU profiles of the brokers).
  */
 import { parseArgs } from 'node:util';
-import { runProgram } from '../exporters/target.ts';
+import { runProgram } from '../features/exporters/target.ts';
 import { OpenInstances } from './end-to-end/open-instances.ts';
 import { orderOf } from './end-to-end/shapes.ts';
 import { printFigures } from './load/bench-broker.ts';

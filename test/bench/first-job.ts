@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { startBrokerProcess } from '../broker-process.ts';
+import { startBrokerProcess } from '../support/broker-process.ts';
 import { printFigures } from './load/bench-broker.ts';
 import { createClient, worker } from './load/sdk.ts';
 

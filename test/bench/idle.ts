@@ -13,7 +13,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { type Client, createClient, MillraceError } from '@millrace/client';
 import { worker } from '@millrace/worker';
-import { type BrokerProcess, startBrokerProcess } from '../broker-process.ts';
+import { type BrokerProcess, startBrokerProcess } from '../support/broker-process.ts';
 import { untilAtRest } from './load/at-rest.ts';
 import { printFigures } from './load/bench-broker.ts';
 

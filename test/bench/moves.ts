@@ -9,7 +9,7 @@
 import { parseArgs } from 'node:util';
 import { TestFleet } from '../faults/fleet.ts';
 import { createWaiting } from '../faults/waiting-instances.ts';
-import { cpuMicros } from '../process-usage.ts';
+import { cpuMicros } from '../support/process-usage.ts';
 
 const YEAR_S = 365 * 86_400;
 

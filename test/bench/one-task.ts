@@ -12,7 +12,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { type BrokerProcess, hasFlag } from '../broker-process.ts';
+import { type BrokerProcess, hasFlag } from '../support/broker-process.ts';
 import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 import { startBrokers } from './load/brokers.ts';
 import { ClosedLoop } from './load/closed-loop.ts';

@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { ActivateJobsRequest, ActivateJobsResponse } from '@millrace/proto/gateway';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
-import { machineMicros } from '../process-usage.ts';
+import { machineMicros } from '../support/process-usage.ts';
 import { connectBare } from './load/bare-grpc.ts';
 import { printFigures } from './load/bench-broker.ts';
 import { longestStopMs } from './load/loop-stops.ts';
@@ -135,7 +135,7 @@ async function folderWith(instances: number): Promise<string> {
 }
 
 async function startAndKill(dataDir: string, instances: number) {
-  const { startBrokerProcess } = await ofBuild<typeof import('../broker-process.ts')>('test/broker-process.ts');
+  const { startBrokerProcess } = await ofBuild<typeof import('../support/broker-process.ts')>('test/support/broker-process.ts');
   const nodeFlags = ['--import', loopStops, ...flags['node-flags'].split(' ').filter(Boolean)];
   const before = { atMs: performance.now(), machine: machineMicros(), own: process.cpuUsage() };
   const broker = await startBrokerProcess(dataDir, flags['broker-flags'].split(' ').filter(Boolean), nodeFlags);

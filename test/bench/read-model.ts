@@ -24,7 +24,7 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { chromium } from 'playwright-core';
-import { type BrokerProcess, OTHER_PROGRAM, startBrokerProcess } from '../broker-process.ts';
+import { type BrokerProcess, OTHER_PROGRAM, startBrokerProcess } from '../support/broker-process.ts';
 import { frameTimes } from './read-model/frames.ts';
 import { killRounds } from './read-model/kills.ts';
 import { caughtUp, Load } from './read-model/load.ts';

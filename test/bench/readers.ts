@@ -15,7 +15,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { type Client, createClient } from '@millrace/client';
 import { worker } from '@millrace/worker';
-import type { BrokerProcess } from '../broker-process.ts';
+import type { BrokerProcess } from '../support/broker-process.ts';
 import { untilAtRest } from './load/at-rest.ts';
 import { printFigures } from './load/bench-broker.ts';
 import { defaultsWith, startBrokers } from './load/brokers.ts';

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
-import { startBrokerProcess } from '../broker-process.ts';
+import { startBrokerProcess } from '../support/broker-process.ts';
 import { printFigures } from './load/bench-broker.ts';
 import { payloadAt } from './load/payload.ts';
 

@@ -18,8 +18,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { CreateProcessInstanceRequest, DeployResourceRequest } from '@millrace/proto/gateway';
 import { CreateProcessInstancesRequest, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
-import { startBrokerProcess } from '../broker-process.ts';
-import { cpuMicros } from '../process-usage.ts';
+import { startBrokerProcess } from '../support/broker-process.ts';
+import { cpuMicros } from '../support/process-usage.ts';
 import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 
 /** Time the worker runs before it is measured, so that its code is compiled. Milliseconds. */

@@ -7,7 +7,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, createClient, MillraceError } from '@millrace/client';
 import { afterAll, expect, it } from 'vitest';
-import type { BrokerProcess } from '../broker-process.ts';
+import type { BrokerProcess } from '../support/broker-process.ts';
 import { TestCluster } from './cluster.ts';
 
 const PARTITIONS = 3;

@@ -3,10 +3,10 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, createClient, type Duration, MillraceError } from '@millrace/client';
-import { asProcesses, runCommand, type ServerProcess } from '../cluster/as-processes.ts';
-import { mergeFlags } from '../cluster/backend.ts';
-import { Cluster } from '../cluster/cluster.ts';
-import { until } from '../cluster/until.ts';
+import { asProcesses, runCommand, type ServerProcess } from '../features/cluster/as-processes.ts';
+import { mergeFlags } from '../features/cluster/backend.ts';
+import { Cluster } from '../features/cluster/cluster.ts';
+import { until } from '../features/cluster/until.ts';
 import { Links } from './links.ts';
 
 /** Longest wait until every partition has a leader and all its replicas, in milliseconds. */

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, createClient, MillraceError } from '@millrace/client';
 import { worker } from '@millrace/worker';
-import { until } from '../cluster/until.ts';
+import { until } from '../features/cluster/until.ts';
 import { type ClusterOptions, TestCluster } from './cluster.ts';
 import { type FleetRow, type RowResult, THREE } from './row.ts';
 import { SmallDisk } from './small-disk.ts';

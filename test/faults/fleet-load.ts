@@ -5,7 +5,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, type Duration, type Job, MillraceError } from '@millrace/client';
-import type { Outcome } from '../durability/promises.ts';
+import type { Outcome } from './durability/promises.ts';
 import { type JobSource, jobSources, type LoadVariables } from './job-sources.ts';
 import { Ledger } from './ledger.ts';
 import { outcomeOf } from './outcome.ts';

@@ -1,5 +1,5 @@
 /** Measures what clients and the surviving site notice of a lost site. */
-import type { BrokerProcess } from '../broker-process.ts';
+import type { BrokerProcess } from '../support/broker-process.ts';
 import type { Create } from './fleet-load.ts';
 
 /** A create that takes longer was held up by the fault, in milliseconds. */

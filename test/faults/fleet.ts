@@ -1,10 +1,10 @@
 /** Starts a fleet of real processes on this machine. Each site has a proxy, and by default a single broker with its history. */
 import { type Client, createClient } from '@millrace/client';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
-import type { BrokerProcess } from '../broker-process.ts';
-import { asProcesses, runCommand, type ServerProcess } from '../cluster/as-processes.ts';
-import type { Flags } from '../cluster/backend.ts';
-import { Fleet } from '../cluster/fleet.ts';
+import { asProcesses, runCommand, type ServerProcess } from '../features/cluster/as-processes.ts';
+import type { Flags } from '../features/cluster/backend.ts';
+import { Fleet } from '../features/cluster/fleet.ts';
+import type { BrokerProcess } from '../support/broker-process.ts';
 import { type ClusterOptions, TestCluster } from './cluster.ts';
 
 export interface FleetOptions {

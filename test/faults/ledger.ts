@@ -3,7 +3,7 @@
  * instance has a label in its variables, and one job. `Promises` compares one moment instead: the
  * open jobs after a restart.
  */
-import type { Outcome } from '../durability/promises.ts';
+import type { Outcome } from './durability/promises.ts';
 
 /** A job as a worker gets it. */
 export interface LabelledJob {

@@ -1,6 +1,6 @@
 /** What a client knows after a call. */
 import { MillraceError } from '@millrace/client';
-import type { Outcome } from '../durability/promises.ts';
+import type { Outcome } from './durability/promises.ts';
 
 /** Codes after which a command may have taken effect. */
 const UNKNOWN: ReadonlySet<string> = new Set(['UNAVAILABLE', 'CANCELLED', 'DEADLINE_EXCEEDED', 'UNKNOWN', 'INTERNAL', 'CLOSED']);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, PartitionRemoval } from '@millrace/client';
 import { partitionFolder } from '../../broker/src/app/data-folder.ts';
-import { until } from '../cluster/until.ts';
+import { until } from '../features/cluster/until.ts';
 import { gotTheSame, TWO_EXPORTERS } from './exporter-rows.ts';
 import { partitionOf } from './load.ts';
 import { type Row, type Running, THREE } from './row.ts';

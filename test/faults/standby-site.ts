@@ -2,8 +2,8 @@
 import { createWriteStream } from 'node:fs';
 import type { StandbyStatus } from '../../broker/src/shell/downstream/standby/standby.ts';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
-import { succeeds } from '../archive/program.ts';
-import { type BrokerProcess, startStandbyProcess } from '../broker-process.ts';
+import { succeeds } from '../features/archive/program.ts';
+import { type BrokerProcess, startStandbyProcess } from '../support/broker-process.ts';
 import { until } from './fleet-row.ts';
 
 export class StandbySite {

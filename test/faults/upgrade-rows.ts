@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { buildCommit, commitId, programIn } from '../../tools/scripts/built-commit.mjs';
-import { until } from '../cluster/until.ts';
+import { until } from '../features/cluster/until.ts';
 import { releases } from '../releases/releases.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Result } from './load.ts';

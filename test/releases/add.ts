@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
 import { buildCommit, commitId, programIn } from '../../tools/scripts/built-commit.mjs';
-import { startBrokerProcess } from '../broker-process.ts';
+import { startBrokerProcess } from '../support/broker-process.ts';
 import { recordCluster } from './cluster/record.ts';
 import { packFixture, type Waiting } from './fixture.ts';
 import { recordJobs } from './jobs/record.ts';

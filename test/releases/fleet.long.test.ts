@@ -11,8 +11,8 @@ import { SERVICE_TASK } from '../../broker/src/app/restore/restore.suite.ts';
 import { restore } from '../../broker/src/app/restore/restore.ts';
 import { grpcChannels } from '../../broker/src/shell/gateway/fleet/grpc-channel.ts';
 import { systemTimers } from '../../broker/src/shell/platform/timers.ts';
-import { Fleet } from '../cluster/fleet.ts';
-import { inProcess } from '../cluster/in-process.ts';
+import { Fleet } from '../features/cluster/fleet.ts';
+import { inProcess } from '../features/cluster/in-process.ts';
 import { unpackFixture } from './fixture.ts';
 import { fixtureFile, type Release, releases } from './releases.ts';
 

@@ -4,7 +4,7 @@ import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, symlin
 import { basename, join } from 'node:path';
 import { withLock } from '../../tools/scripts/file-lock.mjs';
 import { inWords, root, run } from '../../tools/scripts/run.mjs';
-import { RUN_MS_MAX, runWithTools } from '../languages/tool-chain.ts';
+import { RUN_MS_MAX, runWithTools } from '../conformance/languages/tool-chain.ts';
 import { releases } from './releases.ts';
 
 /** In the clone, so that imports of packages find its node_modules. */

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Client, Job } from '@millrace/client';
-import { until } from '../cluster/until.ts';
+import { until } from '../features/cluster/until.ts';
 import { PAYLOAD, type Stage } from './stories.ts';
 
 const WAIT_MS_MAX = 30_000;

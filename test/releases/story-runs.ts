@@ -1,7 +1,7 @@
 /** Begins the stories of process instances on a release, and brings them to their end on this build. */
 import assert from 'node:assert/strict';
 import type { Client } from '@millrace/client';
-import { until } from '../cluster/until.ts';
+import { until } from '../features/cluster/until.ts';
 import type { Contents, Waiting } from './fixture.ts';
 import { Stages } from './stages.ts';
 import { FURTHER_MODELS, PAYLOAD, stories } from './stories.ts';

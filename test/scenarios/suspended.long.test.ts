@@ -11,7 +11,7 @@ import type { Step } from '../../broker/src/core/engine/processing/step.ts';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
 import type { Trace } from '../conformance/runner/trace.ts';
-import { drawAndPlay, playOnOurs } from '../fuzz/shared-play.ts';
+import { drawAndPlay, playOnOurs } from '../simulation/fuzz/shared-play.ts';
 import { withMember } from '../simulation/planted-member.ts';
 import { allScenarioFiles } from './expectation.ts';
 import { play } from './play.ts';

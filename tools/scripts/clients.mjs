@@ -100,7 +100,7 @@ async function lint() {
 async function test() {
   const { passed: built, faults } = await checkEach((language) => checks.run(language, ['test.sh', ...(values.full ? ['full'] : [])]));
   if (built.length === 0) return faults;
-  const { code, output, durationMs } = await run(['node', 'test/languages/codec-pairs.ts', ...built]);
+  const { code, output, durationMs } = await run(['node', 'test/conformance/languages/codec-pairs.ts', ...built]);
   console.log(`${(code === 0 ? 'ok' : 'FAILED').padEnd(9)} codec    pairs        ${inWords(durationMs)}: ${output.trimEnd()}`);
   return code === 0 ? faults : [...faults, 'codec'];
 }

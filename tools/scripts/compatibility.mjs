@@ -5,5 +5,5 @@ import { root } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const { compatibilityPage } = await import('../../test/house/compatibility/page.ts');
+const { compatibilityPage } = await import('../../test/repository/compatibility/page.ts');
 writeFileSync(join(root, 'docs', 'compatibility.md'), compatibilityPage());

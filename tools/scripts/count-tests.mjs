@@ -54,7 +54,7 @@ export default class CountTests {
   }
 }
 
-/** The figures are those of test/file-cpu.ts. `.ci/run` repeats such lines at its end. */
+/** The figures are those of test/support/file-cpu.ts. `.ci/run` repeats such lines at its end. */
 function printDearest(testModules) {
   const measured = testModules.filter((one) => one.meta().cpuMicros !== undefined);
   for (const one of measured.sort((a, b) => b.meta().cpuMicros - a.meta().cpuMicros).slice(0, DEAREST_FILES))

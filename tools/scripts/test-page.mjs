@@ -17,6 +17,13 @@ if (browser === undefined) {
   process.exit(process.env.CI ? 1 : 0);
 }
 await setUp();
-const command = ['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', 'test/page/vitest.config.ts', ...process.argv.slice(2)];
+const command = [
+  'node',
+  'node_modules/vitest/vitest.mjs',
+  'run',
+  '--config',
+  'test/features/page/vitest.config.ts',
+  ...process.argv.slice(2),
+];
 const { code } = await run(command, { show: true, env: { MILLRACE_TEST_BROWSER: browser } });
 process.exitCode = code;

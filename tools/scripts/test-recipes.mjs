@@ -24,7 +24,14 @@ await setUp();
 const archives = (await packAll()).filter((one) => PACKAGES.includes(one.folder)).map(({ file }) => file);
 process.exitCode = await withLock(`${folder}.lock`, async () => {
   if (!(await install())) return 1;
-  const vitest = ['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', 'test/recipes/vitest.config.ts', ...process.argv.slice(2)];
+  const vitest = [
+    'node',
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--config',
+    'test/features/recipes/vitest.config.ts',
+    ...process.argv.slice(2),
+  ];
   return (await run(vitest, { show: true, env: { ...QUIET, RECIPES_FOLDER: folder } })).code;
 });
 
@@ -37,7 +44,7 @@ async function install() {
   rmSync(stamp, { force: true });
   for (const path of isReusable ? [...EXAMPLES, 'node_modules/@millrace'] : [''])
     rmSync(join(folder, path), { recursive: true, force: true });
-  cpSync(join(root, 'test', 'recipes', 'project'), folder, { recursive: true });
+  cpSync(join(root, 'test', 'features', 'recipes', 'project'), folder, { recursive: true });
   const isSource = (/** @type {string} */ path) => !/[\\/](node_modules|\.next|venv)$/.test(path);
   for (const name of EXAMPLES) cpSync(join(root, 'examples', name), join(folder, name), { recursive: true, filter: isSource });
   if ((await Promise.all([installNode(), installPython()])).includes(false)) return false;
@@ -51,7 +58,7 @@ async function versionsKey() {
     ...PACKAGES.map((name) => `${name}/package.json`),
     ...EXAMPLES.flatMap((name) => [`examples/${name}/package.json`, `examples/${name}/requirements.txt`]),
     'clients/python/pyproject.toml',
-    'test/recipes/project',
+    'test/features/recipes/project',
   ];
   const python = await run(['python3', '-c', 'import sys; print(sys.base_prefix, sys.version)']);
   return [folder, fingerprint(listFiles(manifests)), python.output].join('\n');

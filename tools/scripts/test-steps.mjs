@@ -3,5 +3,5 @@ import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', 'test/languages/steps/main.ts', ...process.argv.slice(2)];
+const command = ['node', 'test/conformance/languages/steps/main.ts', ...process.argv.slice(2)];
 process.exitCode = (await run(command, { show: true })).code;

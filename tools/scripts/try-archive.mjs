@@ -1,10 +1,10 @@
 /**
  * `npm run try-archive` uses a real S3 server as the archive of a broker;
- * see test/archive/try.ts.
+ * see test/features/archive/try.ts.
  */
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', '--enable-source-maps', 'test/archive/try.ts'];
+const command = ['node', '--enable-source-maps', 'test/features/archive/try.ts'];
 process.exitCode = (await run(command, { show: true })).code;

@@ -1,10 +1,10 @@
 /**
  * `npm run try-languages` runs one process whose steps are served by programs in five languages; see
- * test/languages/try.ts.
+ * test/conformance/languages/try.ts.
  */
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', '--enable-source-maps', 'test/languages/try.ts'];
+const command = ['node', '--enable-source-maps', 'test/conformance/languages/try.ts'];
 process.exitCode = (await run(command, { show: true })).code;

@@ -1,10 +1,10 @@
 /**
  * `npm run try-outbox` uses the outbox through real ORMs and drivers;
- * see test/outbox/libraries/try.ts.
+ * see test/features/outbox/libraries/try.ts.
  */
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', '--enable-source-maps', 'test/outbox/libraries/try.ts'];
+const command = ['node', '--enable-source-maps', 'test/features/outbox/libraries/try.ts'];
 process.exitCode = (await run(command, { show: true })).code;

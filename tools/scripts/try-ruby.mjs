@@ -1,7 +1,7 @@
-/** `npm run try-ruby` generates Ruby stubs from the contract, and runs the Ruby example on them; see test/contract/try-ruby.ts. */
+/** `npm run try-ruby` generates Ruby stubs from the contract, and runs the Ruby example on them; see test/features/contract/try-ruby.ts. */
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
 await setUp();
-const command = ['node', '--enable-source-maps', 'test/contract/try-ruby.ts'];
+const command = ['node', '--enable-source-maps', 'test/features/contract/try-ruby.ts'];
 process.exitCode = (await run(command, { show: true })).code;

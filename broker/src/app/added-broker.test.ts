@@ -1,8 +1,8 @@
 /** A broker that is added to a cluster leaves the partitions to those that have them. */
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test, vi } from 'vitest';
-import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { printStatus } from '../cli/status-command.ts';
 import type { Broker } from './broker.ts';
 

@@ -7,9 +7,9 @@ import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js'
 import type { ClientOptions, MillraceError } from '@millrace/client';
 import { CreateProcessInstanceRequest, GatewayService } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { connect } from '../../../test/cluster/connect.ts';
-import { Fleet } from '../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { connect } from '../../../test/features/cluster/connect.ts';
+import { Fleet } from '../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { readAccessFile } from '../shell/api/access/access-file.ts';
 import { hashPassword } from '../shell/api/access/password.ts';

@@ -4,8 +4,8 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { printVerification } from '../cli/log-command.ts';
 import type { LocalReplica } from '../shell/cluster/replicas/local-replicas.ts';
 import { Replication } from '../shell/cluster/replication.ts';

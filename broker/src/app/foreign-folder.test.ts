@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { RECORD_FORMAT } from '../core/protocol/record-codec.ts';
 import type { Broker } from './broker.ts';
 

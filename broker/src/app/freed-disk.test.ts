@@ -1,8 +1,8 @@
 /** A broker whose disk is nearly full gives a replica away. Then it has space, and leads again. */
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { openPartition } from '../shell/partition/replica/open-partition.ts';
 import type { Broker } from './broker.ts';
 

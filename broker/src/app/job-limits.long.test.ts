@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type Client, createClient, type Job } from '@millrace/client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { connect } from '../../../test/cluster/connect.ts';
-import { Fleet } from '../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { connect } from '../../../test/features/cluster/connect.ts';
+import { Fleet } from '../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import type { Broker } from './broker.ts';
 

@@ -20,8 +20,8 @@ import {
 } from '@millrace/proto/v1/journal';
 import { GetRunJournalRequest, RunsService, SendToRunRequest } from '@millrace/proto/v1/runs';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { Fleet } from '../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { Fleet } from '../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
 import { firstOf, ProtocolWorker, WAIT } from './attempts.suite.ts';

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster } from '../../../test/cluster/cluster.ts';
-import { Fleet } from '../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { startCluster } from '../../../test/features/cluster/cluster.ts';
+import { Fleet } from '../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { CLIENT, MockIssuer } from '../shell/api/access/mock-issuer.suite.ts';
 import { systemClock } from '../shell/platform/clock.ts';
 

@@ -3,9 +3,9 @@
 import { rmSync } from 'node:fs';
 import type { Client } from '@millrace/client';
 import { afterAll, expect, test, vi } from 'vitest';
-import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { connect } from '../../../test/cluster/connect.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { connect } from '../../../test/features/cluster/connect.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { adminCommands } from '../cli/admin-commands.ts';
 import { recover } from '../cli/recover-command.ts';
 import { printStatus } from '../cli/status-command.ts';

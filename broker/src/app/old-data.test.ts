@@ -5,9 +5,9 @@
 import { cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { connect } from '../../../test/cluster/connect.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { connect } from '../../../test/features/cluster/connect.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { counterOfKey, wireKey } from '../core/protocol/key.ts';
 import { featureLevels, LEVELS } from '../core/protocol/levels.ts';
 import { processInstanceCreation } from '../core/protocol/values/process-instance.ts';

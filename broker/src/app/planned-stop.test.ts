@@ -1,8 +1,8 @@
 /** The jobs that a broker has given to workers keep their leases when it is stopped. */
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { valueTypes } from '../core/protocol/value-types.ts';
 import type { Broker } from './broker.ts';
 

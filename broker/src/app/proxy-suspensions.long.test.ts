@@ -3,8 +3,8 @@ import { credentials } from '@grpc/grpc-js';
 import { createClient } from '@millrace/client';
 import { AddClusterRequest, FleetClient } from '@millrace/proto/v1/fleet';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { Fleet } from '../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { Fleet } from '../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import type { Broker } from './broker.ts';
 

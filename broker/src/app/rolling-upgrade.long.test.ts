@@ -6,9 +6,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { connect } from '../../../test/cluster/connect.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../test/features/cluster/cluster.ts';
+import { connect } from '../../../test/features/cluster/connect.ts';
+import { inProcess } from '../../../test/features/cluster/in-process.ts';
 import { compareCluster } from '../cli/replica-hashes.ts';
 import { describeBuilds } from '../cli/status-builds.ts';
 import { featureLevels } from '../core/protocol/levels.ts';

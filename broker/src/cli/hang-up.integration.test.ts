@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { OWN_PROGRAM, startBrokerProcess } from '../../../test/broker-process.ts';
+import { OWN_PROGRAM, startBrokerProcess } from '../../../test/support/broker-process.ts';
 
 const timeout = 120_000;
 const folder = mkdtempSync(join(tmpdir(), 'millrace-hang-up-'));

@@ -45,7 +45,7 @@ func (b *oneBucket) ServeHTTP(response http.ResponseWriter, request *http.Reques
 	}
 }
 
-// S3STORE_TEST_ENDPOINT names a real server, such as that of test/archive/s3-server.ts.
+// S3STORE_TEST_ENDPOINT names a real server, such as that of test/features/archive/s3-server.ts.
 func TestValuesPassThroughABucket(t *testing.T) {
 	server := httptest.NewServer(&oneBucket{})
 	defer server.Close()

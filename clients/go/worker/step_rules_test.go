@@ -1,4 +1,4 @@
-// The rules of steps in the forms that only Go has. test/languages/steps has the others.
+// The rules of steps in the forms that only Go has. test/conformance/languages/steps has the others.
 
 package worker_test
 

@@ -1,4 +1,4 @@
-"""Writes and reads values for the other SDKs. test/languages/codec-pairs.ts describes its lines."""
+"""Writes and reads values for the other SDKs. test/conformance/languages/codec-pairs.ts describes its lines."""
 
 import base64
 import json

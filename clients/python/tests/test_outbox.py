@@ -1,6 +1,6 @@
 """The outbox with a real PostgreSQL, through psycopg, asyncpg and a plain DB-API connection.
 
-test/outbox/relays.long.test.ts has the rules that the relays of all languages share.
+test/features/outbox/relays.long.test.ts has the rules that the relays of all languages share.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-//! The quick start of README.md. test/house/site.test.ts keeps the copies equal.
+//! The quick start of README.md. test/repository/site.test.ts keeps the copies equal.
 
 mod readme;
 

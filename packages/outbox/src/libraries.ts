@@ -1,4 +1,4 @@
-/** Runs SQL through what applications have in their hands, without importing a library. test/outbox/libraries tests each one. */
+/** Runs SQL through what applications have in their hands, without importing a library. test/features/outbox/libraries tests each one. */
 import { randomUUID } from 'node:crypto';
 import { invalid, type Queryable } from './table.ts';
 

@@ -1,6 +1,6 @@
 /** Counts what brokers do, from their metrics and from Linux. The counts depend little on the speed of the machine. */
-import type { BrokerProcess } from '../../broker-process.ts';
-import { sentBy, wakeUps, writtenBytes } from '../../process-usage.ts';
+import type { BrokerProcess } from '../../support/broker-process.ts';
+import { sentBy, wakeUps, writtenBytes } from '../../support/process-usage.ts';
 
 type Counts = Readonly<Record<string, number>>;
 

@@ -1,6 +1,6 @@
 /** Waits until a broker has done what it had put off. */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { BrokerProcess } from '../../broker-process.ts';
+import type { BrokerProcess } from '../../support/broker-process.ts';
 
 /** A broker that uses less processor time in so many milliseconds has nothing left to do. After 15 s, new instances leave the memory. */
 const REST_MS = 16_000;

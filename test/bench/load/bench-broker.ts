@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DeployResourceRequest } from '@millrace/proto/gateway';
-import { type BrokerProcess, startBrokerProcess } from '../../broker-process.ts';
+import { type BrokerProcess, startBrokerProcess } from '../../support/broker-process.ts';
 import { type BareConnection, connectBare } from './bare-grpc.ts';
 import { longestStopMs } from './loop-stops.ts';
 

@@ -1,9 +1,10 @@
 /** One broker or a cluster for a benchmark, with data folders of their own. */
-import type { BrokerProcess } from '../../broker-process.ts';
-import { asProcesses } from '../../cluster/as-processes.ts';
-import { startCluster } from '../../cluster/cluster.ts';
-import { Fleet } from '../../cluster/fleet.ts';
+
 import { TestCluster } from '../../faults/cluster.ts';
+import { asProcesses } from '../../features/cluster/as-processes.ts';
+import { startCluster } from '../../features/cluster/cluster.ts';
+import { Fleet } from '../../features/cluster/fleet.ts';
+import type { BrokerProcess } from '../../support/broker-process.ts';
 
 export interface Brokers {
   /** The leader of partition 1. */

@@ -1,7 +1,7 @@
 /** Keeps a number of instances running, on any engine, and measures what they cost. */
 import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
-import { machineMicros } from '../../process-usage.ts';
+import { machineMicros } from '../../support/process-usage.ts';
 
 /** Time between two looks for the last instances, in milliseconds. */
 const TICK_MS = 5;

@@ -1,5 +1,5 @@
 /** Asks a broker that runs with `loop-stops.mjs` how long its event loop stood still. */
-import type { BrokerProcess } from '../../broker-process.ts';
+import type { BrokerProcess } from '../../support/broker-process.ts';
 
 /** The longest stop of the broker's event loop since the last call, milliseconds. */
 export function longestStopMs({ child }: BrokerProcess): Promise<number> {

@@ -1,8 +1,8 @@
 /** BullMQ on Redis: the shape `job` of the benchmark `end-to-end` and the loads of `everyday`, driven by BullMQ's own queue and worker. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { runProgram, stopProgram } from '../../exporters/target.ts';
-import { cpuMicros, residentBytes } from '../../process-usage.ts';
+import { runProgram, stopProgram } from '../../features/exporters/target.ts';
+import { cpuMicros, residentBytes } from '../../support/process-usage.ts';
 import { OpenInstances } from '../end-to-end/open-instances.ts';
 import { orderOf } from '../end-to-end/shapes.ts';
 import type { Life, Lives, Payload, Queues } from '../everyday/queues.ts';

@@ -5,8 +5,8 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { eventually, runProgram } from '../../exporters/target.ts';
-import { startPostgres } from '../../postgres-server.ts';
+import { eventually, runProgram } from '../../features/exporters/target.ts';
+import { startPostgres } from '../../support/postgres-server.ts';
 import { OpenInstances } from '../end-to-end/open-instances.ts';
 import { FIRST_STEPS, orderOf } from '../end-to-end/shapes.ts';
 import type { Produce, StartPeer, Stream } from './peer.ts';

@@ -4,8 +4,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import type Postgres from 'pg';
-import { runProgram } from '../../exporters/target.ts';
-import { startPostgres } from '../../postgres-server.ts';
+import { runProgram } from '../../features/exporters/target.ts';
+import { startPostgres } from '../../support/postgres-server.ts';
 import type { Payload, Queue, Queues } from '../everyday/queues.ts';
 import { fetchedOnce } from './programs.ts';
 

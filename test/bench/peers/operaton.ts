@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { eventually, freePort, runProgram, stopProgram } from '../../exporters/target.ts';
-import { fetchLibraries } from '../../maven-libraries.ts';
-import { startPostgres } from '../../postgres-server.ts';
-import { cpuMicros } from '../../process-usage.ts';
+import { eventually, freePort, runProgram, stopProgram } from '../../features/exporters/target.ts';
+import { fetchLibraries } from '../../support/maven-libraries.ts';
+import { startPostgres } from '../../support/postgres-server.ts';
+import { cpuMicros } from '../../support/process-usage.ts';
 import type { ClosedLoop } from '../load/closed-loop.ts';
 import { slotOf, slotPayload } from '../load/slot-payload.ts';
 import { databaseSettings, type StartPeer, startEngine } from './peer.ts';

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { startProgram } from '../../exporters/target.ts';
+import { startProgram } from '../../features/exporters/target.ts';
 import type { ClosedLoop } from '../load/closed-loop.ts';
 
 export interface Peer {

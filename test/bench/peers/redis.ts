@@ -1,6 +1,6 @@
 /** Redis with a log and without snapshots, for the queues that run on it. */
 import type { ChildProcess } from 'node:child_process';
-import { eventually, freePort, runProgram } from '../../exporters/target.ts';
+import { eventually, freePort, runProgram } from '../../features/exporters/target.ts';
 import { startEngine } from './peer.ts';
 import { requireCommand } from './programs.ts';
 

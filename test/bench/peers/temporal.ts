@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { eventually, freePort, runProgram, stopProgram } from '../../exporters/target.ts';
-import { startPostgres } from '../../postgres-server.ts';
-import { cpuMicros } from '../../process-usage.ts';
+import { eventually, freePort, runProgram, stopProgram } from '../../features/exporters/target.ts';
+import { startPostgres } from '../../support/postgres-server.ts';
+import { cpuMicros } from '../../support/process-usage.ts';
 import type { ClosedLoop } from '../load/closed-loop.ts';
 import { slotOf, slotPayload } from '../load/slot-payload.ts';
 import { databaseSettings, type Peer, type StartPeer, startEngine } from './peer.ts';

@@ -3,7 +3,7 @@
  * stand, and others come all the time.
  */
 import { type Browser, chromium } from 'playwright-core';
-import type { BrokerProcess } from '../../broker-process.ts';
+import type { BrokerProcess } from '../../support/broker-process.ts';
 import { caughtUp, Load } from './load.ts';
 
 const ELEMENTS = 300;

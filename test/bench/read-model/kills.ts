@@ -9,8 +9,8 @@ import { databasePath } from '../../../broker/src/shell/downstream/read-model/co
 import { SqlDatabase } from '../../../broker/src/shell/downstream/read-model/database.ts';
 import { openPool, PostgresDatabase, schemaOf } from '../../../broker/src/shell/downstream/read-model/postgres-database.ts';
 import { type Database, query, type SqlRow, type Statements } from '../../../broker/src/shell/downstream/read-model/statements.ts';
-import { startBrokerProcess } from '../../broker-process.ts';
-import { startPostgres } from '../../postgres-server.ts';
+import { startBrokerProcess } from '../../support/broker-process.ts';
+import { startPostgres } from '../../support/postgres-server.ts';
 import { caughtUp, Load } from './load.ts';
 
 /** How long a broker works before it is killed: somewhere in this span, ms. */

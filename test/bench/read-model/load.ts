@@ -2,7 +2,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, createClient } from '@millrace/client';
 import { type RunningWorker, silentLogger, worker } from '@millrace/worker';
-import type { BrokerProcess } from '../../broker-process.ts';
+import type { BrokerProcess } from '../../support/broker-process.ts';
 
 const model = new URL('../../models/service-task.bpmn', import.meta.url);
 /** A killed broker gives the jobs of the worker away again after this time. */

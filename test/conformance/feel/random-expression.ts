@@ -5,7 +5,7 @@
  */
 
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
-import { chance, pick, weighted } from '../../fuzz/choice.ts';
+import { chance, pick, weighted } from '../../simulation/fuzz/choice.ts';
 import { type Kind, type Signature, signatures } from './signatures.ts';
 
 /** An expression to evaluate; with an input it is an input entry of a decision table. */

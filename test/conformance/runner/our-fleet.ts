@@ -1,7 +1,7 @@
 /** Starts clusters of one broker and one partition each, and a proxy that stands in for a broker under a suite. */
-import { asProcesses } from '../../cluster/as-processes.ts';
-import { portOf } from '../../cluster/backend.ts';
-import { Fleet } from '../../cluster/fleet.ts';
+import { asProcesses } from '../../features/cluster/as-processes.ts';
+import { portOf } from '../../features/cluster/backend.ts';
+import { Fleet } from '../../features/cluster/fleet.ts';
 
 /** With more than 0, suites run through a proxy with so many clusters. */
 export const CLUSTERS = Number(process.env.CLUSTERS ?? 0);

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { type RunOptions, runScenarios, type ScenarioResult, scenarios } from '../../../packages/conformance/src/index.ts';
-import { commandOf, LANGUAGES } from '../../languages/conformance-workers.ts';
+import { commandOf, LANGUAGES } from '../languages/conformance-workers.ts';
 import { startFleet } from '../runner/our-fleet.ts';
 import { PROCESS_ID } from './real-jobs.ts';
 import { type Relay, startRelay } from './relay.ts';

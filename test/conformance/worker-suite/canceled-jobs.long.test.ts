@@ -4,8 +4,8 @@ import { type Client, createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../../broker/src/app/broker.ts';
-import { Fleet } from '../../cluster/fleet.ts';
-import { inProcess } from '../../cluster/in-process.ts';
+import { Fleet } from '../../features/cluster/fleet.ts';
+import { inProcess } from '../../features/cluster/in-process.ts';
 
 const MODELS = ['service-task', 'signal-boundary', 'terminate-end', 'event-sub-process-signal', 'call-activity', 'child'];
 const POLLING = { timeout: 20_000, interval: 10 };

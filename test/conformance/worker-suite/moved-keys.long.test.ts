@@ -18,8 +18,8 @@ import {
 } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import { clusterOfKey, counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { instanceMove } from '../../../broker/src/core/protocol/values/instance-move.ts';
-import { Fleet } from '../../cluster/fleet.ts';
-import { inProcess } from '../../cluster/in-process.ts';
+import { Fleet } from '../../features/cluster/fleet.ts';
+import { inProcess } from '../../features/cluster/in-process.ts';
 
 type Member = Pick<Broker, 'gatewayAddress' | 'restAddress'>;
 type Item = Readonly<Record<string, string>>;

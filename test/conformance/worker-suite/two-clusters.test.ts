@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { type Client, createClient } from '@millrace/client';
 import { type SettledJob, silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type BrokerProcess, startBrokerProcess } from '../../broker-process.ts';
-import { until } from '../../cluster/until.ts';
+import { until } from '../../features/cluster/until.ts';
+import { type BrokerProcess, startBrokerProcess } from '../../support/broker-process.ts';
 import { taskProcess } from '../clients/models.ts';
 
 const WAIT_MS_MAX = 30_000;

@@ -16,7 +16,7 @@ import {
   worker,
 } from '@millrace/worker';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../cluster/until.ts';
+import { until } from '../../features/cluster/until.ts';
 import { taskProcess } from '../clients/models.ts';
 import type { Place, PlaceOptions } from './place.ts';
 

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { asProcesses } from '../../cluster/as-processes.ts';
-import { Cluster } from '../../cluster/cluster.ts';
+import { asProcesses } from '../../features/cluster/as-processes.ts';
+import { Cluster } from '../../features/cluster/cluster.ts';
 import { unpackFixture } from '../fixture.ts';
 import { clusterFixtureFile, releases } from '../releases.ts';
 import { WAITED } from '../stories.ts';

@@ -10,7 +10,7 @@ import type * as ClientPackage from '@millrace/client';
 import type * as CodecPackage from '@millrace/codec';
 import type * as OutboxPackage from '@millrace/outbox';
 import type * as WorkerPackage from '@millrace/worker';
-import { type BrokerProcess, startBrokerProcess } from '../../broker-process.ts';
+import { type BrokerProcess, startBrokerProcess } from '../../support/broker-process.ts';
 import { FLAGS, PAYLOAD } from '../stories.ts';
 
 /** The packages of one build. */

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { Client } from '@millrace/client';
 import { type Outbox, relayOutbox } from '@millrace/outbox';
 import Postgres from 'pg';
-import { until } from '../../cluster/until.ts';
-import { startPostgres } from '../../postgres-server.ts';
+import { until } from '../../features/cluster/until.ts';
+import { startPostgres } from '../../support/postgres-server.ts';
 import { type OutboxRows, type Sdk, WAIT_MS_MAX } from './application.ts';
 
 /** Resolves with the rows that `write` adds to the outbox of a release. */

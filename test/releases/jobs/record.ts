@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { programIn } from '../../../tools/scripts/built-commit.mjs';
-import { until } from '../../cluster/until.ts';
+import { until } from '../../features/cluster/until.ts';
 import { packFixture } from '../fixture.ts';
 import {
   type Application,

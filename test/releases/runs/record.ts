@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type * as BrokerPackage from '@millrace/broker';
 import { programIn } from '../../../tools/scripts/built-commit.mjs';
-import { startBrokerProcess } from '../../broker-process.ts';
+import { startBrokerProcess } from '../../support/broker-process.ts';
 import { packFixture } from '../fixture.ts';
 import { sdkIn, VALUES } from '../jobs/application.ts';
 import { recordOutbox } from '../jobs/database.ts';

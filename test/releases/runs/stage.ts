@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { inspect, isDeepStrictEqual } from 'node:util';
 import type { Client, EnqueueOptions, RunState } from '@millrace/client';
-import { until } from '../../cluster/until.ts';
+import { until } from '../../features/cluster/until.ts';
 import { type Author, itemsOf, type Sdk, type Sealing, VALUES, WAIT_MS_MAX } from '../jobs/application.ts';
 
 /** The programs of one build. */

@@ -1,7 +1,7 @@
 /** Tests that the checks of `checked-engine.ts` find bugs that are put in on purpose. */
 import { describe, expect, test } from 'vitest';
 import { parseScenarios, type Scenario } from '../../conformance/runner/scenario.ts';
-import { playSeed } from '../../fuzz/play-model.ts';
+import { playSeed } from '../../simulation/fuzz/play-model.ts';
 import { play } from '../play.ts';
 import type { Tamper } from './checked-engine.ts';
 

@@ -7,7 +7,7 @@ import { MemoryBudget } from '../../../broker/src/shell/partition/replica/budget
 import type { SubmitOptions } from '../../../broker/src/shell/partition/replica/partition.ts';
 import type { StateStore } from '../../../broker/src/shell/partition/store/state-store.ts';
 import { createSimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
-import { newRemains, type Remains, SimulatedPartition } from '../../durability/simulated-partition.ts';
+import { newRemains, type Remains, SimulatedPartition } from '../../faults/durability/simulated-partition.ts';
 import { StoreSpace } from '../world/store-space.ts';
 
 export const MIB = 1024 * 1024;

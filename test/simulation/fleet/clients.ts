@@ -6,7 +6,7 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
 import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Outcome } from '../../durability/promises.ts';
+import type { Outcome } from '../../faults/durability/promises.ts';
 import { MODEL, plainModel } from './models.ts';
 import type { SimFleet } from './sim-fleet.ts';
 

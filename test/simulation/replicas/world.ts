@@ -7,8 +7,8 @@ import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import type { Replicate } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
 import { ReplicaGroup } from '../../../broker/src/shell/partition/replica/testing/replica-group.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
-import { outcomeOf } from '../../durability/crash-run.ts';
-import { type Outcome, Promises, type SeenJob } from '../../durability/promises.ts';
+import { outcomeOf } from '../../faults/durability/crash-run.ts';
+import { type Outcome, Promises, type SeenJob } from '../../faults/durability/promises.ts';
 import {
   activateCommand,
   cancelCommand,
@@ -16,7 +16,7 @@ import {
   createCommand,
   deployCommand,
   jobsOf,
-} from '../../durability/simulated-partition.ts';
+} from '../../faults/durability/simulated-partition.ts';
 import type { Outcome as RunOutcome } from '../simulation.ts';
 import { World } from '../world/world.ts';
 

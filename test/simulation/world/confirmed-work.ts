@@ -1,5 +1,5 @@
 /** The checker of the workload of `sim-clients.ts`: everything that was answered is there, once. */
-import type { SeenJob } from '../../durability/promises.ts';
+import type { SeenJob } from '../../faults/durability/promises.ts';
 import { CONFIRMED_WORK, LEASE_MS, type SimClients } from './sim-clients.ts';
 import type { World } from './world.ts';
 

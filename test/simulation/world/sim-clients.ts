@@ -29,7 +29,7 @@ import { publishMessage } from '../../../broker/src/shell/gateway/service/comman
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 import { type Refusal, refuse } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import { type Outcome, Promises, type SeenJob } from '../../durability/promises.ts';
+import { type Outcome, Promises, type SeenJob } from '../../faults/durability/promises.ts';
 import { LEADER_AHEAD, LEASE_LOST } from './exemptions.ts';
 import type { Faults } from './faults.ts';
 import type { SimBrokers } from './sim-brokers.ts';

@@ -1,6 +1,6 @@
 /** What a finished job leaves on the heap. */
 import { expect, test } from 'vitest';
-import { OldGeneration } from '../../../test/old-generation.ts';
+import { OldGeneration } from '../../../test/support/old-generation.ts';
 import { contextOf } from './handler-context.ts';
 import { InFlight } from './in-flight.ts';
 

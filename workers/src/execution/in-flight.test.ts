@@ -1,7 +1,7 @@
 /** What deleted values leave on the heap. */
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { OldGeneration } from '../../../test/old-generation.ts';
+import { OldGeneration } from '../../../test/support/old-generation.ts';
 import { InFlight } from './in-flight.ts';
 
 const HELD = 64;

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, r
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { expectChartsLikeSearch } from '../../../../test/cluster/chart-totals.ts';
+import { expectChartsLikeSearch } from '../../../../test/features/cluster/chart-totals.ts';
 import { create, history, SERVICE_TASK, takeJobs, temporaryPlaces, withBroker } from './restore.suite.ts';
 import { type RestoreRequest, restore } from './restore.ts';
 

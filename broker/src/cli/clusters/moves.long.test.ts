@@ -3,8 +3,8 @@
 import { createCamundaClientLoose } from '@camunda8/orchestration-cluster-api';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { Fleet } from '../../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../../test/cluster/in-process.ts';
+import { Fleet } from '../../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../app/broker.ts';
 import { nodeDisk } from '../../shell/platform/node-disk.ts';
 import { millraceAt } from './printed.suite.ts';

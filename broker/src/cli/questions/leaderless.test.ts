@@ -2,8 +2,8 @@
 import { fileURLToPath } from 'node:url';
 import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster } from '../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../test/cluster/in-process.ts';
+import { startCluster } from '../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../test/features/cluster/in-process.ts';
 import { LocalAnswers } from '../../shell/downstream/read-model/local-answers.ts';
 import { run } from '../program.ts';
 import { leaderlessPartitions } from './leaderless.ts';

@@ -2,8 +2,8 @@
 import { fileURLToPath } from 'node:url';
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test, vi } from 'vitest';
-import { type Cluster, startCluster } from '../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../app/broker.ts';
 import { run } from '../program.ts';
 

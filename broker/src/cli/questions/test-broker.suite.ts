@@ -2,8 +2,8 @@
 
 import { type Client, createClient } from '@millrace/client';
 import { afterAll } from 'vitest';
-import { startCluster } from '../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../test/cluster/in-process.ts';
+import { startCluster } from '../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../app/broker.ts';
 
 /** Await it at the top of a test file. Both are stopped after the file's last test. */

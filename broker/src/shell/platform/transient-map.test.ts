@@ -1,6 +1,6 @@
 /** Tests the map for what comes and goes. */
 import { expect, test } from 'vitest';
-import { OldGeneration } from '../../../../test/old-generation.ts';
+import { OldGeneration } from '../../../../test/support/old-generation.ts';
 import { TransientMap } from './transient-map.ts';
 
 /** Entries that are in the map at any moment, and that pass through it. */

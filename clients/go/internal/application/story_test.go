@@ -169,7 +169,7 @@ func (s service) figuresOf(meters metric.Reader) map[string]int64 {
 
 // startOutbox returns the URL of a database whose rows a relay sends to the gateway.
 func startOutbox(t *testing.T, gateway string) string {
-	program := exec.Command("node", "test/languages/outbox-and-s3.ts", gateway, "--create-table")
+	program := exec.Command("node", "test/conformance/languages/outbox-and-s3.ts", gateway, "--create-table")
 	program.Dir, program.Stderr = "../../../..", os.Stderr
 	input, output := must(program.StdinPipe()), must(program.StdoutPipe())
 	must(0, program.Start())

@@ -1,4 +1,4 @@
-// Runs the examples of README.md that the site shows as tabs. test/house/site.test.ts keeps the copies equal.
+// Runs the examples of README.md that the site shows as tabs. test/repository/site.test.ts keeps the copies equal.
 
 package main
 

@@ -1,4 +1,4 @@
-/** What the generated calls hand to the transport, and make of its answers. `test/runs/api` has them on a real broker. */
+/** What the generated calls hand to the transport, and make of its answers. `test/features/runs/api` has them on a real broker. */
 import { ListRunsResponse } from '@millrace/proto/v1/runs';
 import { expect, test } from 'vitest';
 import type { CallTraits, Method, Transport } from '../calls/transport.ts';

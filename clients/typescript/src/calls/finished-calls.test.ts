@@ -1,7 +1,7 @@
 /** What finished calls and outcomes leave on the heap. */
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { OldGeneration } from '../../../../test/old-generation.ts';
+import { OldGeneration } from '../../../../test/support/old-generation.ts';
 import { OutcomeQueue } from '../jobs/outcome-queue.ts';
 import { RunningCalls } from './running-calls.ts';
 

@@ -1,6 +1,6 @@
 /** The client lets go of a request as soon as it no longer needs it. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { isFreedAfter } from '../../../../test/old-generation.ts';
+import { isFreedAfter } from '../../../../test/support/old-generation.ts';
 import { startStubGateway } from '../../test/stub-gateway.ts';
 import { createClient } from '../client.ts';
 import { OutcomeQueue } from '../jobs/outcome-queue.ts';

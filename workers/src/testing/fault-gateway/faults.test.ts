@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
-import { until } from '../../../../test/cluster/until.ts';
+import { until } from '../../../../test/features/cluster/until.ts';
 import type { RunningWorker } from '../../lifecycle/running-worker.ts';
 import type { WorkerOptions } from '../../options.ts';
 import { silentLogger } from '../../telemetry/log.ts';

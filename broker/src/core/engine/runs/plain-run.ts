@@ -1,4 +1,4 @@
-/** Starts and completes a run with one event each. The result must be that of the lifecycle: `test/runs/plain-runs.test.ts` compares them. */
+/** Starts and completes a run with one event each. The result must be that of the lifecycle: `test/features/runs/plain-runs.test.ts` compares them. */
 import { documentMembers, documentOfVariables } from '../../protocol/document.ts';
 import { JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
 import type { RecordOf } from '../../protocol/record.ts';

@@ -1,5 +1,5 @@
 /**
- * Tells of a plain run what the history would, so that a read neither waits for that nor hurries it. `test/runs/whole-run.test.ts`
+ * Tells of a plain run what the history would, so that a read neither waits for that nor hurries it. `test/features/runs/whole-run.test.ts`
  * compares both.
  */
 import type { Value } from '../../protocol/value-types.ts';

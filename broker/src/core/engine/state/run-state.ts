@@ -1,6 +1,6 @@
 /**
  * Decides the state of an open run, which is that of its job. Each event says on its own which state it leaves, so a change needs no
- * record beside it. The appliers and the history both ask here, and `test/runs/run-state.test.ts` compares them.
+ * record beside it. The appliers and the history both ask here, and `test/features/runs/run-state.test.ts` compares them.
  */
 import type { Intent, Value } from '../../protocol/value-types.ts';
 import type { RunState } from '../../protocol/values/run.ts';

@@ -10,7 +10,7 @@ import {
   StreamActivatedJobsRequest,
 } from '@millrace/proto/gateway';
 import { afterEach, expect, test } from 'vitest';
-import { until } from '../../../../../test/cluster/until.ts';
+import { until } from '../../../../../test/features/cluster/until.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
 

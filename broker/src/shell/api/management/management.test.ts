@@ -3,7 +3,7 @@
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
-import { until } from '../../../../../test/cluster/until.ts';
+import { until } from '../../../../../test/features/cluster/until.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
 import type { ReadModel } from '../../downstream/read-model/questions.ts';

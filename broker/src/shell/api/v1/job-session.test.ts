@@ -2,7 +2,7 @@
 import { type DeepPartial, ExchangeWorkRequest } from '@millrace/proto/v1/job_session';
 import { WorkResponse } from '@millrace/proto/v1/job_stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { until } from '../../../../../test/cluster/until.ts';
+import { until } from '../../../../../test/features/cluster/until.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import { handlersOf } from '../grpc/service.ts';

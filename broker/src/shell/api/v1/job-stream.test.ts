@@ -7,7 +7,7 @@ import { setTimeout } from 'node:timers/promises';
 import { type ClientDuplexStream, credentials, status } from '@grpc/grpc-js';
 import { type JobBatch, JobStreamClient, type OutcomeResult, type WorkRequest, type WorkResponse } from '@millrace/proto/v1/job_stream';
 import { afterEach, expect, test } from 'vitest';
-import { until } from '../../../../../test/cluster/until.ts';
+import { until } from '../../../../../test/features/cluster/until.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { event, FakePartition, rejection } from '../../gateway/service/testing/fake-partition.ts';

@@ -10,7 +10,7 @@ import {
 } from '@millrace/proto/v1/commands';
 import { type FollowResponse, RecordsClient } from '@millrace/proto/v1/records';
 import { afterEach, expect, test, vi } from 'vitest';
-import { until } from '../../../../../test/cluster/until.ts';
+import { until } from '../../../../../test/features/cluster/until.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';

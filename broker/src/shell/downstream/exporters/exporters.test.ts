@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
-import { startCluster } from '../../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../../test/cluster/in-process.ts';
+import { startCluster } from '../../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import { type Broker, type BrokerParts, StartError, startBroker } from '../../../app/broker.ts';
 import { resolveConfig } from '../../../app/config/config.ts';
 import { run } from '../../../cli/program.ts';

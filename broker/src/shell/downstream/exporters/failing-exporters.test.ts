@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import { type Broker, startBroker } from '../../../app/broker.ts';
 import { resolveConfig } from '../../../app/config/config.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';

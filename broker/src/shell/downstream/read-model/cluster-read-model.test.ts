@@ -1,8 +1,8 @@
 /** Questions to a cluster in which no broker has all partitions, and to a gateway without data. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../app/broker.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';

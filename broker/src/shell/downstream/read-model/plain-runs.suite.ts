@@ -1,7 +1,7 @@
 /** Engines with plain runs, and random commands for them. For tests only. */
 
-import { chance, pick } from '../../../../../test/fuzz/choice.ts';
-import { JSON_TEXTS } from '../../../../../test/history/random-rows.ts';
+import { JSON_TEXTS } from '../../../../../test/features/history/random-rows.ts';
+import { chance, pick } from '../../../../../test/simulation/fuzz/choice.ts';
 import { Engine } from '../../../core/engine/engine.ts';
 import { ControlledCluster } from '../../../core/engine/testing/suspension.suite.ts';
 import { documentOf } from '../../../core/protocol/document.ts';

@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import { ask, postgresPrograms, startPostgres } from '../../../../../test/postgres-server.ts';
+import { ask, postgresPrograms, startPostgres } from '../../../../../test/support/postgres-server.ts';
 import { type Broker, startBroker } from '../../../app/broker.ts';
 import { resolveConfig } from '../../../app/config/config.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';

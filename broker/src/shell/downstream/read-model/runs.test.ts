@@ -1,6 +1,6 @@
 /** Tests runs in the history: their states, also from a snapshot, and how long they are kept. */
 import { expect, onTestFinished, test } from 'vitest';
-import { directReadModel } from '../../../../../test/history/direct-read-model.ts';
+import { directReadModel } from '../../../../../test/features/history/direct-read-model.ts';
 import { JournalCluster, ONE_TASK } from '../../../core/engine/testing/journal.suite.ts';
 import { JOB_VERSION_TAG, jobResource } from '../../../core/protocol/job-definition.ts';
 import { type JobOptions, jobOptions } from '../../../core/protocol/values/job-options.ts';

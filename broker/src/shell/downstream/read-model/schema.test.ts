@@ -1,7 +1,7 @@
 /** Databases of earlier versions keep their content. */
 
 import { expect, test } from 'vitest';
-import { answered, directReadModel } from '../../../../../test/history/direct-read-model.ts';
+import { answered, directReadModel } from '../../../../../test/features/history/direct-read-model.ts';
 import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import { prepareSchema, UPGRADES } from './schema.ts';
 import { change, put, query } from './statements.ts';

@@ -1,7 +1,7 @@
 /** The database that the tests of this folder use: SQLite, or PostgreSQL when `postgres.test.ts` runs them. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { ask } from '../../../../../test/postgres-server.ts';
+import { ask } from '../../../../../test/support/postgres-server.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../../core/protocol/value-types.ts';
 import { SqlDatabase } from './database.ts';

@@ -6,12 +6,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import { chance, pick } from '../../../../../test/fuzz/choice.ts';
-import { answered, directReadModel, type SqlBug } from '../../../../../test/history/direct-read-model.ts';
-import type { World } from '../../../../../test/history/plain-evaluator.ts';
-import { fieldsWithOperators, RandomFilters } from '../../../../../test/history/random-filters.ts';
-import { openPlay, playCommand } from '../../../../../test/history/random-play.ts';
-import { JSON_TEXTS } from '../../../../../test/history/random-rows.ts';
+import { answered, directReadModel, type SqlBug } from '../../../../../test/features/history/direct-read-model.ts';
+import type { World } from '../../../../../test/features/history/plain-evaluator.ts';
+import { fieldsWithOperators, RandomFilters } from '../../../../../test/features/history/random-filters.ts';
+import { openPlay, playCommand } from '../../../../../test/features/history/random-play.ts';
+import { JSON_TEXTS } from '../../../../../test/features/history/random-rows.ts';
+import { chance, pick } from '../../../../../test/simulation/fuzz/choice.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../platform/random.ts';

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connect } from '../../../../../test/cluster/connect.ts';
-import { Fleet } from '../../../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../../../test/cluster/in-process.ts';
-import { until } from '../../../../../test/cluster/until.ts';
+import { connect } from '../../../../../test/features/cluster/connect.ts';
+import { Fleet } from '../../../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
+import { until } from '../../../../../test/features/cluster/until.ts';
 import type { Broker } from '../../../app/broker.ts';
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { orderOf } from '../../../core/protocol/text-owner.ts';

@@ -11,8 +11,8 @@ import { credentials, Client as GrpcClient, Metadata, type MethodDefinition, typ
 import { createClient } from '@millrace/client';
 import { JobStreamClient, WorkRequest, type WorkResponse } from '@millrace/proto/v1/job_stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Fleet } from '../../../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../../../test/cluster/in-process.ts';
+import { Fleet } from '../../../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../app/broker.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';

@@ -1,8 +1,8 @@
 /** A job whose variables fit into no message, through a proxy with a real cluster. */
 import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Fleet } from '../../../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../../../test/cluster/in-process.ts';
+import { Fleet } from '../../../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 
 const WAIT = { timeout: 30_000, interval: 20 };

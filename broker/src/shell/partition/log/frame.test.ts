@@ -1,6 +1,6 @@
 /** What reading frames leaves in memory. */
 import { expect, test } from 'vitest';
-import { OldGeneration } from '../../../../../test/old-generation.ts';
+import { OldGeneration } from '../../../../../test/support/old-generation.ts';
 import { decodeBatch, type FrameHeader } from './frame.ts';
 
 const BATCHES = 10_000;

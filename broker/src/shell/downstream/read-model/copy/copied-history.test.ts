@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { expectChartsLikeSearch } from '../../../../../../test/cluster/chart-totals.ts';
-import { type Cluster, startCluster } from '../../../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../../../test/cluster/in-process.ts';
+import { expectChartsLikeSearch } from '../../../../../../test/features/cluster/chart-totals.ts';
+import { type Cluster, startCluster } from '../../../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../../app/broker.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';

@@ -3,8 +3,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../../app/broker.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 

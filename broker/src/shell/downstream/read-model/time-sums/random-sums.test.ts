@@ -6,10 +6,10 @@
  */
 
 import { expect, test } from 'vitest';
-import { chance, pick } from '../../../../../../test/fuzz/choice.ts';
-import { activate } from '../../../../../../test/fuzz/random-command.ts';
-import { answered } from '../../../../../../test/history/direct-read-model.ts';
-import { openPlay, type PlayKind, playCommand } from '../../../../../../test/history/random-play.ts';
+import { answered } from '../../../../../../test/features/history/direct-read-model.ts';
+import { openPlay, type PlayKind, playCommand } from '../../../../../../test/features/history/random-play.ts';
+import { chance, pick } from '../../../../../../test/simulation/fuzz/choice.ts';
+import { activate } from '../../../../../../test/simulation/fuzz/random-command.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import type { CollectionName } from '../collections.ts';
 import { HAS_TIME_SUMS } from '../meta.ts';

@@ -1,7 +1,7 @@
 /** A history for the tests of the sums over time. */
 
 import { expect, onTestFinished } from 'vitest';
-import { answered, directReadModel } from '../../../../../../test/history/direct-read-model.ts';
+import { answered, directReadModel } from '../../../../../../test/features/history/direct-read-model.ts';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
 import { positionCountOf } from '../../../../core/protocol/expand-record.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';

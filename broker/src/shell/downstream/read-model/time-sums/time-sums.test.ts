@@ -1,7 +1,7 @@
 /** The sums over time: what they measure, who sees them, and how they age. */
 
 import { expect, test } from 'vitest';
-import { answered, directReadModel } from '../../../../../../test/history/direct-read-model.ts';
+import { answered, directReadModel } from '../../../../../../test/features/history/direct-read-model.ts';
 import { EngineFleet } from '../../../../core/engine/testing/engine-fleet.suite.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { binOf, boundOf } from '../../../../summaries/durations.ts';

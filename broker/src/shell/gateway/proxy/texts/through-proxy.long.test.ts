@@ -2,8 +2,8 @@
 import { fileURLToPath } from 'node:url';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Fleet } from '../../../../../../test/cluster/fleet.ts';
-import { inProcess } from '../../../../../../test/cluster/in-process.ts';
+import { Fleet } from '../../../../../../test/features/cluster/fleet.ts';
+import { inProcess } from '../../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../../app/broker.ts';
 import { clusterOfKey } from '../../../../core/protocol/key.ts';
 

@@ -1,8 +1,8 @@
 /** An action with many instances in a cluster: the next leader of the first partition goes on with it. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { type Cluster, startCluster } from '../../../../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../../../../test/cluster/in-process.ts';
+import { type Cluster, startCluster } from '../../../../../../test/features/cluster/cluster.ts';
+import { inProcess } from '../../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../../app/broker.ts';
 
 const TIMEOUT_MS = 60_000;

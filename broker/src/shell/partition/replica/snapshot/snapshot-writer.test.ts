@@ -1,4 +1,4 @@
-/** When a batch is written before its time. `test/durability` has the rules for what it contains. */
+/** When a batch is written before its time. `test/faults/durability` has the rules for what it contains. */
 import { expect, test } from 'vitest';
 import { rowsBeforeNextCommit } from './snapshot-writer.ts';
 

@@ -139,7 +139,7 @@ class ShopTest {
     services =
         new ProcessBuilder(
                 "node",
-                "test/languages/outbox-and-s3.ts",
+                "test/conformance/languages/outbox-and-s3.ts",
                 BROKER.address())
             .directory(Path.of("../../..").toFile())
             .redirectError(ProcessBuilder.Redirect.INHERIT)

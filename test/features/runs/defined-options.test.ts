@@ -1,0 +1,69 @@
+/** A run that is enqueued by name takes the options that it lacks from the definition of the worker that fails it. */
+import { defineJob, type EnqueueOptions, type JobDefaults } from '@millrace/client';
+import { createTestBroker } from '@millrace/worker/testing';
+import { expect, onTestFinished, test } from 'vitest';
+import { withoutHints } from '../../../broker/src/core/protocol/hints.ts';
+import { LEVELS } from '../../../broker/src/core/protocol/levels.ts';
+import { jobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
+import { processInstanceCreation } from '../../../broker/src/core/protocol/values/process-instance.ts';
+
+async function start(defaults: JobDefaults) {
+  const broker = await createTestBroker({ history: true });
+  onTestFinished(() => broker.close());
+  const calls = { count: 0 };
+  const serve = (): void => {
+    const running = broker
+      .worker()
+      .task(defineJob('pay-out', defaults), () => {
+        calls.count++;
+        throw new Error('no answer');
+      })
+      .task('caller', (_job, ctx) => ctx.call('pay', { job: 'pay-out' }, {}))
+      .run();
+    onTestFinished(async () => void (await running.drain()));
+  };
+  return { broker, client: broker.client, calls, serve };
+}
+
+const QUICK = { from: '10ms', to: '10ms' } as const;
+
+test.each<[JobDefaults, EnqueueOptions, number, object]>([
+  [{ attempts: 1 }, {}, 1, { state: 'failed', hasIncident: false }],
+  [{ attempts: 22, backoff: QUICK, onExhausted: 'incident' }, {}, 22, { state: 'failed', hasIncident: true }],
+  [{ attempts: 1, onExhausted: 'incident' }, { attempts: 2, onExhausted: 'fail' }, 2, { state: 'failed', hasIncident: false }],
+  [{ backoff: QUICK }, { backoff: { from: '1h' } }, 1, { state: 'retrying' }],
+])('the definition %j and the options %j give %i attempts', async (defaults, options, count, end) => {
+  const { broker, client, calls, serve } = await start(defaults);
+  serve();
+  const run = await client.enqueue('pay-out', {}, options);
+  await broker.advance('1m');
+  expect([calls.count, await client.runs.get(run)]).toMatchObject([count, end]);
+});
+
+test('it also applies to a call by name, and to the retries of a canceled and of a failed run', async () => {
+  const { broker, client, calls, serve } = await start({ attempts: 2 });
+  const run = await client.enqueue('pay-out');
+  await client.runs.cancel(run);
+  serve();
+  const counts: number[] = [];
+  for (const act of [
+    () => client.runs.retry(run, { ifState: 'canceled' }),
+    () => client.runs.retry(run),
+    () => client.enqueue('caller', {}, { attempts: 1 }),
+  ]) {
+    await act();
+    await broker.advance('1m');
+    counts.push(calls.count);
+  }
+  expect(counts).toEqual([2, 4, 6]);
+});
+
+test('below their feature level, a command loses its hints and keeps the rest', () => {
+  const commandWith = (unsetOptions: number, inputDigest: string) => {
+    const value = processInstanceCreation.codec.complete({ enqueued: jobOptions.complete({ attempts: 3, unsetOptions }), inputDigest });
+    return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value } as const;
+  };
+  const command = commandWith(6, 'a:b');
+  expect(LEVELS.above(5, command)).toBeDefined();
+  expect(withoutHints(command)).toEqual(commandWith(0, ''));
+});

@@ -1,0 +1,40 @@
+/** No test file is left out of the tiers. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { testFiles } from '../support/tiers.ts';
+
+function found(path: string, text = '') {
+  const top = mkdtempSync(join(tmpdir(), 'millrace-tiers-'));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  mkdirSync(dirname(join(top, path)), { recursive: true });
+  writeFileSync(join(top, path), text);
+  return testFiles(top);
+}
+
+test.each([
+  ['outbox/src/a.test.ts', 'unit'],
+  ['page/src/a.test.tsx', 'unit'],
+  ['new-package/data/a.test.ts', 'unit'],
+  ['webhook/src/a.integration.test.ts', 'integration'],
+  ['broker/src/app/a.test.ts', 'integration'],
+  ['broker/src/app/a.long.test.ts', 'long'],
+  ['test/repository/a.test.ts', 'house'],
+  ['test/simulation/new/a.test.ts', 'seeds'],
+])('%s is in the tier %s', (path, tier) => {
+  expect(found(path)).toMatchObject([{ path, tier }]);
+});
+
+test.each(['node_modules/a/a.test.js', 'codec/dist/a.test.js', '.cache/a.test.ts'])('%s is not collected', (path) => {
+  expect(found(path)).toEqual([]);
+});
+
+test.each([
+  ["vi.mock('./b.ts');", true],
+  ["await import('./b.test.ts');", true],
+  ['/** @isolated because of a cache. */', true],
+  ["import './b.ts';", false],
+])('a file with %s is isolated: %s', (text, isIsolated) => {
+  expect(found('codec/a.test.ts', text)).toMatchObject([{ isIsolated }]);
+});
