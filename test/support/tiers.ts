@@ -24,7 +24,7 @@ const LONG = [
   /^test\/(features\/cluster\/(enqueued-jobs|schedules)|features\/mcp\/mcp|releases\/fixtures)\./,
   /^broker\/src\/main\./,
   /^broker\/src\/app\/(lost-majority|restore\/restore|restore\/warnings)\./,
-  /^broker\/src\/cli\/questions\/(questions|retry-cluster)\./,
+  /^broker\/src\/cli\/queries\/(queries|retry-cluster)\./,
   /^broker\/src\/shell\/downstream\/(read-model\/postgres|exporters\/failing-exporters)\./,
   /^packages\/conformance\/src\/conformance\./,
   /^workers\/src\/testing\/fault-gateway\/faults\./,

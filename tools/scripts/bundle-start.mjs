@@ -15,7 +15,7 @@ const target = join(dist, 'start');
 /** The programs of threads. A start waits for the first one. */
 const threads = [
   'shell/downstream/exporter-worker',
-  'shell/downstream/read-model/questions/question-worker',
+  'shell/downstream/read-model/queries/query-worker',
   'shell/downstream/read-model/copy/copy-worker',
 ];
 

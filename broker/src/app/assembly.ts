@@ -11,7 +11,7 @@ import type { MemberCredentials } from '../shell/cluster/peers/member-credential
 import type { ClusterArchive } from '../shell/downstream/archive/cluster-archive.ts';
 import type { Archiver } from '../shell/downstream/archive/writing/archiver.ts';
 import type { Exporting } from '../shell/downstream/exporting.ts';
-import type { ReadModel } from '../shell/downstream/read-model/questions.ts';
+import type { ReadModel } from '../shell/downstream/read-model/queries.ts';
 import type { Standby } from '../shell/downstream/standby/standby.ts';
 import type { OpenChannel } from '../shell/gateway/fleet/channel.ts';
 import type { FleetLink } from '../shell/gateway/link/fleet-link.ts';

@@ -1,6 +1,6 @@
 /** A broker, a gateway and a proxy, each as a list of parts. README.md in this folder says how to add one. */
 
-import type { ReadModel } from '../shell/downstream/read-model/questions.ts';
+import type { ReadModel } from '../shell/downstream/read-model/queries.ts';
 import type { OpenPartition } from '../shell/partition/replica/open-options.ts';
 import type { Partition } from '../shell/partition/replica/partition.ts';
 import { createControlledClock } from '../shell/platform/controlled-clock.ts';

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import type { Client } from '@millrace/client';
 import { expect, test, vi } from 'vitest';
 import { collectOutput } from '../cli/output.ts';
-import { traceJob } from '../cli/questions/job-trace.ts';
+import { traceJob } from '../cli/queries/job-trace.ts';
 import { removePartitionsCommand } from '../cli/remove-partitions.ts';
 import { partitionOfKey } from '../core/protocol/key.ts';
 import { partitionFolder } from './data-folder.ts';

@@ -7,7 +7,7 @@ import { KeyCheck, type KeyVerdict } from './erase/key-check.ts';
 import { type KeyFolder, openKeyFolder } from './erase/key-folder.ts';
 import { UsageError } from './exit.ts';
 import { isTerminal, print, printError, printResult, printTable } from './output.ts';
-import { count } from './questions/text.ts';
+import { count } from './queries/text.ts';
 
 /** Most keys and ids in one line. */
 const NAMES_SHOWN = 10;

@@ -1,6 +1,6 @@
 /** The table of `millrace admin exporter`: one row for each exporter, over all brokers. */
 import type { ExporterStatus } from '../shell/downstream/exporters/exporter-thread.ts';
-import { count, span } from './questions/text.ts';
+import { count, span } from './queries/text.ts';
 
 /** One of `brokers` in the answer of `GET /exporters`. */
 export interface BrokerExporters {

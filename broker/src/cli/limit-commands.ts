@@ -6,7 +6,7 @@ import { positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
 import { print, printError, printResult, printTable } from './output.ts';
-import { boundsText, misspellingRemark } from './questions/job-type-controls.ts';
+import { boundsText, misspellingRemark } from './queries/job-type-controls.ts';
 
 /** Characters of a key that the table shows. `--json` has all. */
 const KEY_WIDTH_MAX = 60;

@@ -82,7 +82,7 @@ async function loadClientCommands(argv: readonly string[]): Promise<ClientComman
     return { rpcCommands: [], questionCommands: [], adminCommands: [], clustersCommands: [] };
   const [{ rpcCommands }, { questionCommands }, { adminCommands }, { clustersCommands }] = await Promise.all([
     import('./rpc-commands.ts'),
-    import('./questions/question-commands.ts'),
+    import('./queries/query-commands.ts'),
     import('./admin-commands.ts'),
     import('./clusters/clusters-commands.ts'),
   ]);

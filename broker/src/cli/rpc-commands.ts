@@ -5,8 +5,8 @@ import { jsonObject, keyOf, pair, positiveNumber, wholeNumber } from './argument
 import { UsageError } from './exit.ts';
 import { deploy } from './project/deploy-command.ts';
 import { MIGRATION_OVERRIDES, migrationChecks } from './project/migration-checks.ts';
-import { keyOfInstance } from './questions/instances.ts';
-import { undeliveredRemark } from './questions/undelivered.ts';
+import { keyOfInstance } from './queries/instances.ts';
+import { undeliveredRemark } from './queries/undelivered.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
 
 const LEASE_DEFAULT = '60s';

@@ -3,7 +3,7 @@ import type { ClientOptions } from '@millrace/client';
 import { checkOptions } from './bulk-options.ts';
 import { UsageError } from './exit.ts';
 import { collectOutput } from './output.ts';
-import { questionCommands } from './questions/question-commands.ts';
+import { questionCommands } from './queries/query-commands.ts';
 import type { CommandOptions } from './rpc-command.ts';
 import { rpcCommands } from './rpc-commands.ts';
 import { printRpc, withClient } from './with-client.ts';

@@ -6,7 +6,7 @@ import type { ClientCommand, CommandCall } from './client-command.ts';
 import { isConfirmed } from './confirmation.ts';
 import { UsageError } from './exit.ts';
 import { print, printError, printResult, printTable } from './output.ts';
-import { clockTime, count } from './questions/text.ts';
+import { clockTime, count } from './queries/text.ts';
 import { listOf } from './run-flags.ts';
 
 const LISTED_DEFAULT = 20;

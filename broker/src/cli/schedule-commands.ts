@@ -4,7 +4,7 @@ import { jsonObject, positiveNumber, wholeNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
 import { print, printError, printResult, printTable } from './output.ts';
-import { clockTime, count } from './questions/text.ts';
+import { clockTime, count } from './queries/text.ts';
 import { listOf, RUN_FLAGS, runOptionsOf } from './run-flags.ts';
 
 const LISTED_DEFAULT = 100;

@@ -4,9 +4,9 @@ import { positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
 import { print, printError, printResult, printTable } from './output.ts';
-import { keyOfInstance } from './questions/instances.ts';
-import { misspellingRemark } from './questions/job-type-controls.ts';
-import { clockTime } from './questions/text.ts';
+import { keyOfInstance } from './queries/instances.ts';
+import { misspellingRemark } from './queries/job-type-controls.ts';
+import { clockTime } from './queries/text.ts';
 
 const TARGET_OPTIONS = [
   ['--process <id>', 'all instances of a process, in all versions'],

@@ -6,7 +6,7 @@ import type { ClientCommand } from './client-command.ts';
 import { UsageError } from './exit.ts';
 import { keptLines } from './keep-files.ts';
 import { print, printResult } from './output.ts';
-import { count } from './questions/text.ts';
+import { count } from './queries/text.ts';
 import { openS3Store, type S3Package } from './sweep-s3.ts';
 
 interface CodecPackage {

@@ -8,7 +8,7 @@ import { type Broker, startBroker } from '../app/broker.ts';
 import { resolveConfig } from '../app/config/config.ts';
 import { status } from '../core/protocol/status.ts';
 import { grpcError } from '../shell/api/grpc/grpc-error.ts';
-import { csvPage } from '../shell/api/rest/questions/csv.ts';
+import { csvPage } from '../shell/api/rest/queries/csv.ts';
 import { refuse } from '../shell/gateway/service/refusal.ts';
 import { run } from './program.ts';
 

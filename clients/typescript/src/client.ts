@@ -41,11 +41,11 @@ import { createInstanceCommands, type InstanceCommands } from './processes/insta
 import { createMessageCommands, type MessageCommands } from './processes/message-commands.ts';
 import { createResourceCommands, type ResourceCommands } from './processes/resource-commands.ts';
 import { createUserTaskCommands, type UserTaskCommands } from './processes/user-task-commands.ts';
-import { type Erasure, type ErasureRequest, erase } from './questions/erasure.ts';
-import { createQuestions, type Questions } from './questions/questions.ts';
-import { type ReferencedObjects, referencedObjects } from './questions/referenced-objects.ts';
-import { RestAddress } from './questions/rest-address.ts';
-import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.ts';
+import { type Erasure, type ErasureRequest, erase } from './queries/erasure.ts';
+import { createQuestions, type Questions } from './queries/queries.ts';
+import { type ReferencedObjects, referencedObjects } from './queries/referenced-objects.ts';
+import { RestAddress } from './queries/rest-address.ts';
+import { type RestSettings, withQuestionDefaults } from './queries/rest-calls.ts';
 import { enqueueCalls } from './runs/enqueue-calls.ts';
 import type { EnqueueCommands } from './runs/job-definition.ts';
 import { runCalls } from './runs/run-calls.ts';

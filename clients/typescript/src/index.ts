@@ -104,8 +104,8 @@ export type {
   ResourceCommands,
 } from './processes/resource-commands.ts';
 export type { UserTaskCommands } from './processes/user-task-commands.ts';
-export type { BatchOperation, BatchOperationItem, BatchOperations, BatchRequest } from './questions/batch-operations.ts';
-export type { Erasure, ErasureRequest } from './questions/erasure.ts';
+export type { BatchOperation, BatchOperationItem, BatchOperations, BatchRequest } from './queries/batch-operations.ts';
+export type { Erasure, ErasureRequest } from './queries/erasure.ts';
 export type {
   ElementInstance,
   Incident,
@@ -122,9 +122,9 @@ export type {
   Timer,
   UserTask,
   Variable,
-} from './questions/items.ts';
-export type { Collection, InstanceFilter, Questions, Searchable } from './questions/questions.ts';
-export type { ReferencedObjects } from './questions/referenced-objects.ts';
+} from './queries/items.ts';
+export type { Collection, InstanceFilter, Questions, Searchable } from './queries/queries.ts';
+export type { ReferencedObjects } from './queries/referenced-objects.ts';
 export type {
   Comparison,
   FieldFilter,
@@ -135,8 +135,8 @@ export type {
   SearchRequest,
   SearchResult,
   VariableFilter,
-} from './questions/search.ts';
-export type { Statistics, StatisticsAnswer } from './questions/statistics.ts';
+} from './queries/search.ts';
+export type { Statistics, StatisticsAnswer } from './queries/statistics.ts';
 export {
   defineJob,
   type EnqueueCommands,

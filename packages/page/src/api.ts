@@ -4,7 +4,7 @@ import { decodeStoredXml } from '../../../broker/src/core/model/xml/xml-encoding
 import { withoutCommand } from '../../../broker/src/core/protocol/legacy-texts.ts';
 import type { MemberBuild } from '../../../broker/src/shell/cluster/upgrade/feature-level.ts';
 import type { CollectionName, Item } from '../../../broker/src/shell/downstream/read-model/collections.ts';
-import type { Filter, Freshness, Page, Search, Statistics } from '../../../broker/src/shell/downstream/read-model/questions.ts';
+import type { Filter, Freshness, Page, Search, Statistics } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import type { FleetJson } from '../../../broker/src/shell/gateway/service/admin/fleet-state.ts';
 import type { ZoneRisk } from '../../../broker/src/shell/gateway/service/admin/zone-risks.ts';
 import type { BrokerView, ClusterView } from '../../../broker/src/shell/gateway/service/gateway-context.ts';

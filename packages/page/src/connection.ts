@@ -1,7 +1,7 @@
 /** Knows whether the broker answers, how far its history is behind, and when answers can have changed. */
 
 import { signal } from '@preact/signals';
-import type { Freshness } from '../../../broker/src/shell/downstream/read-model/questions.ts';
+import type { Freshness } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { brokerNowMs, ticks } from './broker-clock.ts';
 import { noteMissing, noteUnreached } from './fleet.ts';
 

@@ -2,7 +2,7 @@
 import { isJobDefinition } from '../../../broker/src/core/protocol/job-definition.ts';
 import { link } from './address.ts';
 import { listInstances } from './exact-first.ts';
-import { listRuns } from './runs/questions.ts';
+import { listRuns } from './runs/queries.ts';
 import { nameOfRun, runsAddress, selectionOf } from './runs/selection.ts';
 
 /** Matches that are looked at. */

@@ -1,6 +1,6 @@
 /** Knows whether a proxy has served the page, and which clusters are missing in what the page shows. */
 import { signal } from '@preact/signals';
-import type { MissingCluster } from '../../../broker/src/shell/downstream/read-model/questions.ts';
+import type { MissingCluster } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 
 /** What has served the page. `member`: a broker whose cluster is in a fleet. Undefined until it is known. */
 export const server = signal<'proxy' | 'member' | 'alone' | undefined>(undefined);

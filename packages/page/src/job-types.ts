@@ -4,7 +4,7 @@ import { countByState, type StateCounts } from '../../../broker/src/summaries/st
 import type { JobGroup, RunType } from './api.ts';
 import { Refusal, read, search, statistics } from './api.ts';
 import { type JobLimitUse, limitsOf } from './limits.ts';
-import { runTypes } from './runs/questions.ts';
+import { runTypes } from './runs/queries.ts';
 import { t } from './words.ts';
 
 /** Most job types that are listed only because a job of theirs was once enqueued, or because they are suspended. */

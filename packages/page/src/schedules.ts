@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { link } from './address.ts';
 import { type Item, ownCommand, read, search } from './api.ts';
-import { failedAmong } from './runs/questions.ts';
+import { failedAmong } from './runs/queries.ts';
 
 /** Schedules in a page. Each takes one of the 50 questions that a request can have. */
 const PAGE_SIZE = 25;

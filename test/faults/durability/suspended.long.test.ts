@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createClient, type Job } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { firstPage } from '../../../broker/src/cli/questions/first-page.ts';
+import { firstPage } from '../../../broker/src/cli/queries/first-page.ts';
 import { file, message, referring, withBoundary } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import { asProcesses, runCommand } from '../../features/cluster/as-processes.ts';
 import { startCluster } from '../../features/cluster/cluster.ts';

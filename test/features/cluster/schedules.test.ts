@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Client, MillraceError } from '@millrace/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../../broker/src/app/broker.ts';
-import { firstPage } from '../../../broker/src/cli/questions/first-page.ts';
+import { firstPage } from '../../../broker/src/cli/queries/first-page.ts';
 import { runCommand } from '../../../broker/src/cli/run-command.ts';
 import { between, file } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';

@@ -2,7 +2,7 @@
 import type { Client } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { expect, onTestFinished } from 'vitest';
-import { firstPage } from '../../../broker/src/cli/questions/first-page.ts';
+import { firstPage } from '../../../broker/src/cli/queries/first-page.ts';
 import { until } from './until.ts';
 
 const HOUR_MS = 3_600_000;

@@ -2,8 +2,8 @@
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { MergedReadModel } from '../../../broker/src/shell/downstream/read-model/merged-read-model.ts';
 import { PartitionAnswers } from '../../../broker/src/shell/downstream/read-model/partition-answers.ts';
-import { PartitionQuestions } from '../../../broker/src/shell/downstream/read-model/questions/partition-questions.ts';
-import type { QuestionProblem, ReadModel } from '../../../broker/src/shell/downstream/read-model/questions.ts';
+import { PartitionQuestions } from '../../../broker/src/shell/downstream/read-model/queries/partition-queries.ts';
+import type { QuestionProblem, ReadModel } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import type { Database, Statements } from '../../../broker/src/shell/downstream/read-model/statements.ts';
 
 /** A planted bug: a part of all statements, and what takes its place. */

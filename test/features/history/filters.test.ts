@@ -13,7 +13,7 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { type CollectionName, collections } from '../../../broker/src/shell/downstream/read-model/collections.ts';
 import { HAS_CAUSES, HAS_SUSPENSIONS, remember } from '../../../broker/src/shell/downstream/read-model/meta.ts';
 import { ANY_OBJECT, noteReleases } from '../../../broker/src/shell/downstream/read-model/object-releases.ts';
-import type { ReadModel } from '../../../broker/src/shell/downstream/read-model/questions.ts';
+import type { ReadModel } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { indexRunTags } from '../../../broker/src/shell/downstream/read-model/run-tags.ts';
 import { prepareSchema } from '../../../broker/src/shell/downstream/read-model/schema.ts';
 import type { Database } from '../../../broker/src/shell/downstream/read-model/statements.ts';

@@ -2,7 +2,7 @@
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { CollectionName, Item } from '../../../broker/src/shell/downstream/read-model/collections.ts';
-import type { Filter, ReadModel } from '../../../broker/src/shell/downstream/read-model/questions.ts';
+import type { Filter, ReadModel } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { answered } from './direct-read-model.ts';
 
 const keyOf = (counter: number): string | null => (counter < 0 ? null : String(wireKey(1, counter)));

@@ -4,7 +4,7 @@ import { CountRunsRequest, ListRunsRequest, RunsService } from '@millrace/proto/
 import { expect, test } from 'vitest';
 import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import type { QuestionProblem } from '../../../broker/src/shell/downstream/read-model/questions.ts';
+import type { QuestionProblem } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { moveInstance } from '../../../broker/src/shell/gateway/service/commands/move-instance.ts';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 import { submitCommand } from '../../../broker/src/shell/gateway/service/submit.ts';

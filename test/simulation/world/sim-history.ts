@@ -4,14 +4,14 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnswerSource, Gathered } from '../../../broker/src/shell/downstream/read-model/answer-source.ts';
 import { SqlDatabase } from '../../../broker/src/shell/downstream/read-model/database.ts';
 import { MergedReadModel } from '../../../broker/src/shell/downstream/read-model/merged-read-model.ts';
-import { PartitionQuestions } from '../../../broker/src/shell/downstream/read-model/questions/partition-questions.ts';
-import type { Answers, Question } from '../../../broker/src/shell/downstream/read-model/questions/thread-messages.ts';
+import { PartitionQuestions } from '../../../broker/src/shell/downstream/read-model/queries/partition-queries.ts';
+import type { Answers, Question } from '../../../broker/src/shell/downstream/read-model/queries/thread-messages.ts';
 import type {
   Freshness,
   PositionToken,
   QuestionOptions,
   QuestionProblem,
-} from '../../../broker/src/shell/downstream/read-model/questions.ts';
+} from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { ReadModelWriter } from '../../../broker/src/shell/downstream/read-model/read-model-writer.ts';
 import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import type { ExportSource } from '../../../broker/src/shell/partition/replica/records/export-source.ts';

@@ -1,7 +1,7 @@
 /** Prints the clusters of a fleet for people. */
 import type { FleetCluster, FleetState } from '@millrace/client';
 import { print, printError, printTable } from '../output.ts';
-import { count } from '../questions/text.ts';
+import { count } from '../queries/text.ts';
 
 export const NO_FLEET = "this cluster is in no fleet: 'millrace proxy --clusters ADDRESS,ADDRESS' founds one";
 

@@ -2,7 +2,7 @@
 import type { Client } from '@millrace/client';
 import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
 import { printError } from '../output.ts';
-import { firstPage } from '../questions/first-page.ts';
+import { firstPage } from '../queries/first-page.ts';
 
 /** Most processes of a fleet that are looked at. */
 const PROCESSES_MAX = 1_000;

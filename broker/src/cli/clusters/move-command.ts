@@ -7,10 +7,10 @@ import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
-import { keyOfInstance } from '../questions/instances.ts';
-import { checkProcess } from '../questions/known-processes.ts';
-import { ofOwnTenant } from '../questions/own-tenant.ts';
-import { count } from '../questions/text.ts';
+import { keyOfInstance } from '../queries/instances.ts';
+import { checkProcess } from '../queries/known-processes.ts';
+import { ofOwnTenant } from '../queries/own-tenant.ts';
+import { count } from '../queries/text.ts';
 import { ALLOW_SIGNALS, isComplete, type MoveOutcome, moveRequest, printOutcome, type RefusedInstance, runMove } from './move-run.ts';
 
 const NOTHING: MoveOutcome = { batchOperationKey: null, state: 'COMPLETED', moved: 0, ended: 0, pending: 0, refused: [] };

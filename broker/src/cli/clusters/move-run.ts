@@ -7,7 +7,7 @@ import { saysEndedBeforeMove, saysWaitsForSignal } from '../../core/protocol/leg
 import { BATCH_ITEMS_MAX } from '../../core/protocol/values/batch-operation.ts';
 import type { CommandCall } from '../client-command.ts';
 import { print } from '../output.ts';
-import { count } from '../questions/text.ts';
+import { count } from '../queries/text.ts';
 import { unlessPassing } from './passing-errors.ts';
 
 /** Time between two looks at the operation, and least time between two lines of progress, ms. */

@@ -5,7 +5,7 @@ import { BATCH_ITEMS_MAX } from '../../core/protocol/values/batch-operation.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult, printTable } from '../output.ts';
-import { count } from '../questions/text.ts';
+import { count } from '../queries/text.ts';
 import { healthOf, NO_FLEET, printFaults } from './cluster-table.ts';
 import { evacuate } from './evacuation.ts';
 import { type ClusterLoad, type FleetPlan, headroomOf, percent, planFleet } from './fleet-plan.ts';

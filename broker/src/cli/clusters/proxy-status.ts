@@ -2,7 +2,7 @@
 import type { Client, FleetState } from '@millrace/client';
 import { UsageError } from '../exit.ts';
 import { print, printResult } from '../output.ts';
-import { count } from '../questions/text.ts';
+import { count } from '../queries/text.ts';
 import { printClusters, printFaults } from './cluster-table.ts';
 
 /** Returns the list that the gateway has, without asking other clusters. Undefined: it knows no fleets, or does not say. */

@@ -4,7 +4,7 @@ import { readResources } from '../../core/engine/bpmn/deployment/read-resources.
 import { evidentMistakes } from '../../core/engine/bpmn/deployment/strict-deployment.ts';
 import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
 import { print, printError, printResult } from '../output.ts';
-import { count } from '../questions/text.ts';
+import { count } from '../queries/text.ts';
 import type { CommandOptions } from '../rpc-command.ts';
 import { activeElements, countRunning, modelOf, type Running, untilHistoryIsCurrent, versionsOf } from './deployed-versions.ts';
 import { type Need, needsOf, stillAhead } from './needs.ts';

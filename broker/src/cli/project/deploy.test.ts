@@ -6,7 +6,7 @@ import type { ProcessInstanceKey } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
 import { decisionXml, dmnXml, tableXml } from '../../core/dmn/testing/dmn-xml.ts';
 import { extended, file, flow, message, path, referring, serviceTask, tag, timer } from '../../core/model/testing/bpmn-xml.ts';
-import { startTestBroker } from '../questions/test-broker.suite.ts';
+import { startTestBroker } from '../queries/test-broker.suite.ts';
 import { type CommandRequest, runCommand } from '../run-command.ts';
 
 const { broker, client } = await startTestBroker();

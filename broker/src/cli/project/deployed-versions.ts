@@ -2,8 +2,8 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Client, ProcessDefinition } from '@millrace/client';
 import type { ExecutableProcess } from '../../core/model/executable.ts';
-import { firstPage } from '../questions/first-page.ts';
-import { span } from '../questions/text.ts';
+import { firstPage } from '../queries/first-page.ts';
+import { span } from '../queries/text.ts';
 
 const PAGE_SIZE = 1_000;
 /** A client without a tenant deploys to this one, while its searches find all that it may read. */

@@ -1,7 +1,7 @@
 /** Finds the jobs and messages that instances wait for now. After a migration, their model may name others. */
 import type { Client, ProcessDefinition } from '@millrace/client';
 import type { ExecutableElement } from '../../core/model/executable.ts';
-import { firstPage } from '../questions/first-page.ts';
+import { firstPage } from '../queries/first-page.ts';
 import type { Running } from './deployed-versions.ts';
 import { type Need, needsOf } from './needs.ts';
 

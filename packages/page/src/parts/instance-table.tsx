@@ -4,7 +4,7 @@ import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
 import { titleOfElement } from '../elements.ts';
 import { titleOf } from '../instances.ts';
-import { runsAmong } from '../runs/questions.ts';
+import { runsAmong } from '../runs/queries.ts';
 import { STATE_WORDS } from '../runs/selection.ts';
 import { withTenants } from '../tenants.ts';
 import { useHeldRows } from '../use-chosen.ts';

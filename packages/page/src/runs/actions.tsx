@@ -10,7 +10,7 @@ import { withTenants } from '../tenants.ts';
 import { checkedInput } from '../views/enqueue.tsx';
 import { t } from '../words.ts';
 import { changeRuns } from './bulk-changes.tsx';
-import { listRuns } from './questions.ts';
+import { listRuns } from './queries.ts';
 import { nameOfRun, type Run, type RunState, runsAddress, type Selection, STATE_WORDS } from './selection.ts';
 
 /** Entries of a journal whose names are offered. */

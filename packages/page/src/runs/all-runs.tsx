@@ -17,7 +17,7 @@ import { EmptyQueue } from './actions.tsx';
 import { bulkChangeCount } from './bulk-changes.tsx';
 import { StateTabs, TypeTable } from './counts.tsx';
 import { ErrorTable } from './errors.tsx';
-import { countRuns, runErrors, type TypeCounts } from './questions.ts';
+import { countRuns, runErrors, type TypeCounts } from './queries.ts';
 import { RunList } from './run-list.tsx';
 import { runsAddress, type Selection, selectionOf, tagsIn } from './selection.ts';
 

@@ -4,7 +4,7 @@ import { StateWord } from '../parts/state.tsx';
 import { withTenants } from '../tenants.ts';
 import { useAnswer } from '../use-answer.ts';
 import { count, t } from '../words.ts';
-import { countRuns, type TypeCounts } from './questions.ts';
+import { countRuns, type TypeCounts } from './queries.ts';
 import { RUN_STATES, type RunState, runsAddress, type Selection, STATE_WORDS } from './selection.ts';
 
 function figureOf(types: readonly TypeCounts[], state: RunState): string {

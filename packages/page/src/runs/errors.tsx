@@ -6,7 +6,7 @@ import { Row } from '../parts/table.tsx';
 import { withTenants } from '../tenants.ts';
 import { headOf } from '../trace-in-message.ts';
 import { clock, count, t } from '../words.ts';
-import type { RunError } from './questions.ts';
+import type { RunError } from './queries.ts';
 import { type Run, runsAddress } from './selection.ts';
 
 function errorAddress({ tenantId, type, errorHashCode }: RunError, all: readonly RunError[]): string {

@@ -8,7 +8,7 @@ import { useHeldRows } from '../use-chosen.ts';
 import { t } from '../words.ts';
 import { ActionsOnMany } from './actions.tsx';
 import { Failure } from './errors.tsx';
-import { listRuns } from './questions.ts';
+import { listRuns } from './queries.ts';
 import { RunTable } from './run-table.tsx';
 import type { Run, Selection } from './selection.ts';
 

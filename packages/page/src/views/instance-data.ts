@@ -1,7 +1,7 @@
 /** Reads what the view of one instance shows. Of a very large one, that is its beginning, its end and what is in trouble. */
 import { type CollectionName, type Filter, type Item, type Statistics, search, statistics } from '../api.ts';
 import { titleOfElement } from '../elements.ts';
-import { runsAmong } from '../runs/questions.ts';
+import { runsAmong } from '../runs/queries.ts';
 
 /** Items that are read from each end of a collection: at first, and after each request for more. A page has at most 10,000. */
 export const READ_LIMITS = [500, 1_500, 5_000] as const;

@@ -5,7 +5,7 @@ import { type Filter, type Item, search } from '../api.ts';
 import { titleOf } from '../instances.ts';
 import { type ShownState, StateWord } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
-import { runsAmong } from '../runs/questions.ts';
+import { runsAmong } from '../runs/queries.ts';
 import { STATE_WORDS } from '../runs/selection.ts';
 import { withTenants } from '../tenants.ts';
 import { timeCondition } from '../time-window.ts';

@@ -29,7 +29,7 @@ import { figuresNow } from '../process-figures.ts';
 import { type Process, processesOf } from '../processes.ts';
 import { CountsOfType } from '../runs/counts.tsx';
 import { ErrorTable } from '../runs/errors.tsx';
-import { type RunError, urgentRunErrors } from '../runs/questions.ts';
+import { type RunError, urgentRunErrors } from '../runs/queries.ts';
 import { runsAddress } from '../runs/selection.ts';
 import type { Schedule } from '../schedules.ts';
 import { ofProcess, withTenants } from '../tenants.ts';

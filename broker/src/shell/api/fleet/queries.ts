@@ -13,7 +13,7 @@ import { deleteProcessInstance } from '../../gateway/service/commands/delete-his
 import { erasureDenial } from '../../gateway/service/erasure/erasure-denial.ts';
 import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { operations } from '../../gateway/service/operations.ts';
-import { answerProxy } from '../../gateway/service/proxied/questions.ts';
+import { answerProxy } from '../../gateway/service/proxied/queries.ts';
 import { recordsForProxy, writeBatchStep } from '../../gateway/service/proxied/repairs.ts';
 import { NO_HISTORY } from '../../gateway/service/queries.ts';
 import { partialViewDenial } from '../../gateway/service/referenced-objects.ts';

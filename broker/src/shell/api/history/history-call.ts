@@ -1,7 +1,7 @@
 /** Lets a gRPC method use the queries of the REST API, with their access rules and their way through moves and proxies. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { PositionToken } from '../../downstream/read-model/questions.ts';
+import type { PositionToken } from '../../downstream/read-model/queries.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { allPositions, positionOf } from '../../gateway/service/queries.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
@@ -9,7 +9,7 @@ import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import { unary } from '../grpc/service.ts';
 import { accepted, RequestError, refusalOfError } from '../http/problem-document.ts';
 import type { HistoryContext, RestRequest } from '../rest/operation.ts';
-import { AFTER_HEADER } from '../rest/questions/ask.ts';
+import { AFTER_HEADER } from '../rest/queries/ask.ts';
 import type { UnaryHandler } from '../wire/calls.ts';
 
 type Context = ServiceContext & Pick<HistoryContext, 'otherClusters'>;

@@ -1,8 +1,8 @@
 /** The service millrace.v1.Resources. */
 import * as wire from '@millrace/proto/v1/resources';
 import { service } from '../grpc/service.ts';
-import { startForm } from '../rest/questions/definitions.ts';
-import { deployedFile } from '../rest/questions/get.ts';
+import { startForm } from '../rest/queries/definitions.ts';
+import { deployedFile } from '../rest/queries/get.ts';
 import { historyCall } from './history-call.ts';
 import { TypedCollection } from './typed-collection.ts';
 

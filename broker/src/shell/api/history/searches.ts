@@ -5,9 +5,9 @@ import * as wire from '@millrace/proto/v1/searches';
 import { documentOf } from '../../../core/protocol/document.ts';
 import { service } from '../grpc/service.ts';
 import { evaluateExpression } from '../rest/operations/evaluation.ts';
-import { type Asker, asker } from '../rest/questions/ask.ts';
-import { counter } from '../rest/questions/statistic-page.ts';
-import { visibleValues } from '../rest/questions/user-tasks.ts';
+import { type Asker, asker } from '../rest/queries/ask.ts';
+import { counter } from '../rest/queries/statistic-page.ts';
+import { visibleValues } from '../rest/queries/user-tasks.ts';
 import { historyCall } from './history-call.ts';
 import { TypedCollection } from './typed-collection.ts';
 

@@ -2,11 +2,11 @@
 import * as wire from '@millrace/proto/v1/statistics';
 import type { Durations } from '../../../summaries/durations.ts';
 import { jobsByPhase } from '../../../summaries/job-counts.ts';
-import { MESSAGE_CHARACTERS_MAX } from '../../downstream/read-model/questions/grouped-counts.ts';
+import { MESSAGE_CHARACTERS_MAX } from '../../downstream/read-model/queries/grouped-counts.ts';
 import { service } from '../grpc/service.ts';
 import { invalidRequest } from '../http/problem-document.ts';
-import { type Members, searchOf } from '../rest/questions/ask.ts';
-import { type Counter, counter, grouped, pageOf, sumOf } from '../rest/questions/statistic-page.ts';
+import { type Members, searchOf } from '../rest/queries/ask.ts';
+import { type Counter, counter, grouped, pageOf, sumOf } from '../rest/queries/statistic-page.ts';
 import { type HistoryMethod, historyCall } from './history-call.ts';
 import { incidents, processInstances, subscriptions } from './searches.ts';
 import { limitOf } from './typed-collection.ts';

@@ -4,7 +4,7 @@ import { type CollectionName, collections } from '../../downstream/read-model/co
 import type { ItemField } from '../../downstream/read-model/field.ts';
 import { invalidRequest } from '../http/problem-document.ts';
 import type { HistoryContext, RestRequest } from '../rest/operation.ts';
-import { asker, type Members, readJson, searchOf } from '../rest/questions/ask.ts';
+import { asker, type Members, readJson, searchOf } from '../rest/queries/ask.ts';
 import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
 import { type HistoryMethod, historyCall } from './history-call.ts';
 

@@ -6,7 +6,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { until } from '../../../../../test/features/cluster/until.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
-import type { ReadModel } from '../../downstream/read-model/questions.ts';
+import type { ReadModel } from '../../downstream/read-model/queries.ts';
 import { type ContextOptions, createGatewayContext } from '../../gateway/service/create-context.ts';
 import type { GatewayMetrics } from '../../gateway/service/gateway-metrics.ts';
 import { FakePartition, recordOf } from '../../gateway/service/testing/fake-partition.ts';

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ArchiveStatus } from '../../downstream/archive/writing/partition-archiver.ts';
-import type { ReadModel } from '../../downstream/read-model/questions.ts';
+import type { ReadModel } from '../../downstream/read-model/queries.ts';
 import type { ExporterHost } from '../../gateway/service/admin/exporters.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import type { BrokerView, GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';

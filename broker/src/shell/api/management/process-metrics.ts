@@ -5,7 +5,7 @@
 import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { jobsByPhase } from '../../../summaries/job-counts.ts';
-import type { Statistics } from '../../downstream/read-model/questions.ts';
+import type { Statistics } from '../../downstream/read-model/queries.ts';
 import { ledPartitions, type ManagementView } from './page-request.ts';
 import { boundedLabels } from './user-labels.ts';
 

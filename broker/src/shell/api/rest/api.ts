@@ -24,8 +24,8 @@ import { runOperations } from './operations/runs.ts';
 import { scheduleOperations } from './operations/schedules.ts';
 import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
 import { workerOperations } from './operations/workers.ts';
-import { ownQuestions } from './questions/own-questions.ts';
-import { questions } from './questions/questions.ts';
+import { ownQuestions } from './queries/own-queries.ts';
+import { questions } from './queries/queries.ts';
 import { unsupportedOperations } from './unsupported-operations.ts';
 
 /** All operations below /v2. */

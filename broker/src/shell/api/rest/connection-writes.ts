@@ -3,7 +3,7 @@
  * for them, so that clients read their own writes although they know nothing of positions.
  */
 import type { Socket } from 'node:net';
-import type { PositionToken } from '../../downstream/read-model/questions.ts';
+import type { PositionToken } from '../../downstream/read-model/queries.ts';
 
 const writes = new WeakMap<Socket, Map<number, bigint>>();
 

@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../downstream/read-model/questions.ts';
+import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../downstream/read-model/queries.ts';
 import type { Channel } from '../../gateway/fleet/channel.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import type { CommandRpc } from '../../gateway/service/command-rpc.ts';

@@ -1,14 +1,14 @@
 /** Serves callers with the permission `tasks`: the user tasks that name them or one of their groups, and nothing else. */
 import type { Item } from '../../downstream/read-model/collections.ts';
-import { oversizedFilter } from '../../downstream/read-model/questions/limits.ts';
-import { VARIABLE_FIELDS } from '../../downstream/read-model/questions/variable-sql.ts';
-import type { Filter, VisiblePart } from '../../downstream/read-model/questions.ts';
+import { oversizedFilter } from '../../downstream/read-model/queries/limits.ts';
+import { VARIABLE_FIELDS } from '../../downstream/read-model/queries/variable-sql.ts';
+import type { Filter, VisiblePart } from '../../downstream/read-model/queries.ts';
 import { type AccessRule, type Caller, groupNamesOf } from '../../gateway/service/authorization/caller.ts';
 import { claimUserTask } from '../../gateway/service/commands/user-task-commands.ts';
 import { delegateOf } from '../access/task-rules.ts';
 import { accepted, invalidRequest, RequestError } from '../http/problem-document.ts';
 import { type Operation, type RestContext, type RestReply, type RestRequest, requesterOf, runRpc, servedBy } from './operation.ts';
-import { ask, notFound, readJson, searchOf } from './questions/ask.ts';
+import { ask, notFound, readJson, searchOf } from './queries/ask.ts';
 
 type Task = Item<'userTasks'>;
 

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type RequestListener, type Server, 
 import { createServer as createSecureServer } from 'node:https';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { answerBudget } from '../../downstream/read-model/answer-budget.ts';
-import type { Freshness } from '../../downstream/read-model/questions.ts';
+import type { Freshness } from '../../downstream/read-model/queries.ts';
 import { audit } from '../../gateway/service/authorization/audit.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import { type Operation, operations } from '../../gateway/service/operations.ts';

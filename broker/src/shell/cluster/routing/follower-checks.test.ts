@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import type { QuestionOptions, ReadModel } from '../../downstream/read-model/questions.ts';
+import type { QuestionOptions, ReadModel } from '../../downstream/read-model/queries.ts';
 import { refusalOfTarget } from '../../gateway/service/authorization/command-limits.ts';
 import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { clusterRepairs } from '../../gateway/service/repairs.ts';

@@ -1,6 +1,6 @@
 /** Limits the sum of the large query answers that are being read or sent. A page has a limit, but callers can ask for many at once. */
 import { memoryLimits } from '../../platform/memory-limits.ts';
-import type { QuestionProblem } from './questions.ts';
+import type { QuestionProblem } from './queries.ts';
 
 /** Smaller answers do not count, so that look-ups go on beside large exports. In bytes. */
 const LARGE_BYTES_MIN = 256 * 1024;

@@ -1,7 +1,7 @@
 /** Where a read model gets the answers that it merges: from the partitions of a cluster, or from the clusters of a fleet. */
 import type { CollectionName } from './collections.ts';
-import type { Answers, Question } from './questions/thread-messages.ts';
-import type { Freshness, QuestionOptions, QuestionProblem, ReadModel } from './questions.ts';
+import type { Answers, Question } from './queries/thread-messages.ts';
+import type { Freshness, QuestionOptions, QuestionProblem, ReadModel } from './queries.ts';
 
 /** The answers to one question, not yet merged. */
 export interface Gathered<K extends keyof Answers = keyof Answers> {

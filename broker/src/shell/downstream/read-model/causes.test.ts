@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ControlledCluster } from '../../../core/engine/testing/suspension.suite.ts';
 import { file, flow, path, serviceTask, tag } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
-import { PartitionQuestions } from './questions/partition-questions.ts';
+import { PartitionQuestions } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { testDatabase } from './test-database.suite.ts';
 

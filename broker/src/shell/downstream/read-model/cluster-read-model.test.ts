@@ -8,7 +8,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
-import type { PositionToken, QuestionOptions } from './questions.ts';
+import type { PositionToken, QuestionOptions } from './queries.ts';
 import { testDatabase } from './test-database.suite.ts';
 
 const { place } = testDatabase();

@@ -23,7 +23,7 @@ export const JOB_LOG_LINES_MAX = 1_000;
 
 /** The state of a process instance or of an element instance. */
 export const INSTANCE_STATES = ['ACTIVE', 'COMPLETED', 'TERMINATED'] as const;
-/** SUSPENDED is not stored: see `questions/suspension-sql.ts`. */
+/** SUSPENDED is not stored: see `queries/suspension-sql.ts`. */
 export const PROCESS_INSTANCE_STATES = [...INSTANCE_STATES, 'SUSPENDED'] as const;
 /** The state of a job: its last event. CREATED and RETRIES_UPDATED jobs wait for a worker. */
 export const JOB_STATES = [

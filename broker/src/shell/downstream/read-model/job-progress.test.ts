@@ -4,7 +4,7 @@ import { ControlledCluster } from '../../../core/engine/testing/suspension.suite
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
-import { PartitionQuestions } from './questions/partition-questions.ts';
+import { PartitionQuestions } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { testDatabase } from './test-database.suite.ts';
 

@@ -5,9 +5,9 @@ import { asChild, JournalCluster, ONE_TASK } from '../../../core/engine/testing/
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
-import { PartitionQuestions } from './questions/partition-questions.ts';
-import type { Question } from './questions/thread-messages.ts';
-import type { Statistics } from './questions.ts';
+import { PartitionQuestions } from './queries/partition-queries.ts';
+import type { Question } from './queries/thread-messages.ts';
+import type { Statistics } from './queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { testDatabase } from './test-database.suite.ts';
 

@@ -9,10 +9,10 @@ import { sleep, type Timers } from '../../platform/timers.ts';
 import type { CatchUp } from '../exporters/collection-delay.ts';
 import type { ExporterThread } from '../exporters/exporter-thread.ts';
 import type { GivenHistory } from './copy/copied-pages.ts';
-import { QuestionThread } from './questions/question-thread.ts';
-import type { Answers, Question } from './questions/thread-messages.ts';
-import type { PartitionNumbers } from './questions/values.ts';
-import type { PositionToken, QuestionOptions, QuestionProblem } from './questions.ts';
+import { QuestionThread } from './queries/query-thread.ts';
+import type { Answers, Question } from './queries/thread-messages.ts';
+import type { PartitionNumbers } from './queries/values.ts';
+import type { PositionToken, QuestionOptions, QuestionProblem } from './queries.ts';
 
 /** Longest wait for a position, in milliseconds, if the question does not say another. */
 const WAIT_MS_DEFAULT = 10_000;

@@ -7,7 +7,7 @@ import { createSeededRandom } from '../../platform/random.ts';
 import { LONG_VALUE_MIN } from './long-values.ts';
 import { forget, HAS_VARIABLE_PACKS } from './meta.ts';
 import { RECENT_VALUES_MAX } from './projection/variable-rows.ts';
-import { PartitionQuestions } from './questions/partition-questions.ts';
+import { PartitionQuestions } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { change, query } from './statements.ts';
 import { event, inOrder, testDatabase } from './test-database.suite.ts';

@@ -3,11 +3,11 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { answerBudget } from './answer-budget.ts';
 import type { AnswerSource, Gathered } from './answer-source.ts';
 import type { CollectionName } from './collections.ts';
-import { oversizedFilter } from './questions/limits.ts';
-import { mergePages, mergeStatistics } from './questions/merge.ts';
-import { orderOf } from './questions/order.ts';
-import { type PlacedItem, rangeOf } from './questions/partition-questions.ts';
-import type { Answers, Question } from './questions/thread-messages.ts';
+import { oversizedFilter } from './queries/limits.ts';
+import { mergePages, mergeStatistics } from './queries/merge.ts';
+import { orderOf } from './queries/order.ts';
+import { type PlacedItem, rangeOf } from './queries/partition-queries.ts';
+import type { Answers, Question } from './queries/thread-messages.ts';
 import type {
   DeployedFile,
   Found,
@@ -19,7 +19,7 @@ import type {
   ReadModel,
   Search,
   Statistics,
-} from './questions.ts';
+} from './queries.ts';
 
 type ErrorGroup = Statistics['errors']['item'];
 

@@ -6,7 +6,7 @@ import { extended, file, tag, timer, withBoundary } from '../../../core/model/te
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import type { CollectionName } from './collections.ts';
-import { PartitionQuestions } from './questions/partition-questions.ts';
+import { PartitionQuestions } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { query } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';

@@ -1,7 +1,7 @@
 /** Counts of the open jobs, of which the database has an index and no total. */
 import { expect, test } from 'vitest';
 import { JOB_STATES } from './collections.ts';
-import { PartitionQuestions } from './questions/partition-questions.ts';
+import { PartitionQuestions } from './queries/partition-queries.ts';
 import { prepareSchema } from './schema.ts';
 import { put } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';

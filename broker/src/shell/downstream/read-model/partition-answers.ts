@@ -5,9 +5,9 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type AnswerSource, type Gathered, isAboutDeployed } from './answer-source.ts';
 import type { LocalAnswers, PartialAnswer } from './local-answers.ts';
-import { withBatchInstances } from './questions/batch-filter.ts';
-import type { Answers, Question } from './questions/thread-messages.ts';
-import type { Freshness, PositionToken, QuestionOptions, QuestionProblem } from './questions.ts';
+import { withBatchInstances } from './queries/batch-filter.ts';
+import type { Answers, Question } from './queries/thread-messages.ts';
+import type { Freshness, PositionToken, QuestionOptions, QuestionProblem } from './queries.ts';
 
 /** Longest wait for a position that the question does not name itself, ms. A history that lags by more is not waited for. */
 const REVEALED_WAIT_MS_MAX = 5_000;

@@ -11,7 +11,7 @@ import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ActivatedJob, Partition } from '../../partition/replica/partition.ts';
 import { type CollectionName, collections } from './collections.ts';
-import type { PositionToken, QuestionOptions, ReadModel, VisiblePart } from './questions.ts';
+import type { PositionToken, QuestionOptions, ReadModel, VisiblePart } from './queries.ts';
 import { testDatabase } from './test-database.suite.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-read-model-'));

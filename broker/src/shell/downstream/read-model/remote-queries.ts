@@ -5,8 +5,8 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../cluster/peers/peer-requests.ts';
 import type { LocalAnswers, PartialAnswer } from './local-answers.ts';
 import type { AskOther } from './partition-answers.ts';
-import type { Answers, Question } from './questions/thread-messages.ts';
-import type { QuestionOptions, QuestionProblem } from './questions.ts';
+import type { Answers, Question } from './queries/thread-messages.ts';
+import type { QuestionOptions, QuestionProblem } from './queries.ts';
 
 /** Longest wait for an answer, in milliseconds, besides the wait for a position. */
 const ANSWER_MS_MAX = 10_000;

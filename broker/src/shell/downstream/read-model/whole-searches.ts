@@ -1,7 +1,7 @@
 /** For callers inside the broker that add to the filter of a client, or need more than a page. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { CollectionName, Item } from './collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel, Search } from './questions.ts';
+import type { Filter, QuestionOptions, QuestionProblem, ReadModel, Search } from './queries.ts';
 
 /** Items that are read with one question. */
 const PAGE = 5_000;

@@ -13,8 +13,8 @@ import type { WrittenCommand } from '../service/submit.ts';
 import { changeEveryCluster } from './cluster-calls.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
 import { isPlainCreate } from './foreign/plain-create.ts';
-import { subjectOf } from './texts/subject.ts';
-import { TextCall, type TextParts } from './texts/text-call.ts';
+import { TextCall, type TextParts } from './routing-keys/keyed-call.ts';
+import { subjectOf } from './routing-keys/subject.ts';
 
 /** A proxy can learn of a new home before that cluster does. It then waits for up to 5 s, which is below the time-out of a command. */
 const HOME_PAUSE_MS = 200;

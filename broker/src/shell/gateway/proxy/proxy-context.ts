@@ -2,7 +2,7 @@
 
 import { CommandsService, type PinClockResponse } from '@millrace/proto/v1/commands';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { ReadModel } from '../../downstream/read-model/questions.ts';
+import type { ReadModel } from '../../downstream/read-model/queries.ts';
 import { createControlledClock } from '../../platform/controlled-clock.ts';
 import { SameDelay } from '../../platform/same-delay.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
@@ -29,8 +29,8 @@ import { fleetWorkers } from './fleet-workers.ts';
 import { withForeignClusters } from './foreign/foreign-routing.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
 import { fleetQueries } from './queries/fleet-queries.ts';
+import type { TextParts } from './routing-keys/keyed-call.ts';
 import type { Seed } from './seeds.ts';
-import type { TextParts } from './texts/text-call.ts';
 
 export interface ProxyContext extends ServiceContext, Pick<TextParts, 'searches'> {
   readonly clusters: FleetClusters;

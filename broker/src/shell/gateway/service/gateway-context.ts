@@ -6,7 +6,7 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import type { MemberBuild } from '../../cluster/upgrade/feature-level.ts';
 import type { BrokerView } from '../../cluster/view/broker-view.ts';
 import type { ClusterArchive } from '../../downstream/archive/cluster-archive.ts';
-import type { ReadModel } from '../../downstream/read-model/questions.ts';
+import type { ReadModel } from '../../downstream/read-model/queries.ts';
 import type { AddedPartition, MessageMove } from '../../partition/replica/partition-list.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';

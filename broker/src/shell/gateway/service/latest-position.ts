@@ -1,5 +1,5 @@
 /** Finds the position that a look at the history must wait for before a command is judged by it. */
-import type { PositionToken } from '../../downstream/read-model/questions.ts';
+import type { PositionToken } from '../../downstream/read-model/queries.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 
 /**

@@ -3,7 +3,7 @@ import { ListSuspensionsRequest } from '@millrace/proto/v1/suspensions';
 import { expect, test } from 'vitest';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
-import type { QuestionOptions, ReadModel } from '../../downstream/read-model/questions.ts';
+import type { QuestionOptions, ReadModel } from '../../downstream/read-model/queries.ts';
 import { listSuspensions } from './list-suspensions.ts';
 
 type Row = Item<'suspensions'>;

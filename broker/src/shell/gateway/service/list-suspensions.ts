@@ -4,8 +4,8 @@ import { type ListSuspensionsRequest, type ListSuspensionsResponse, type Suspens
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type DistinctSuspension, distinctSuspensions } from '../../../summaries/distinct-suspensions.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
-import { ITEMS_MAX } from '../../downstream/read-model/questions/partition-questions.ts';
-import type { Page, QuestionOptions, QuestionProblem, Search } from '../../downstream/read-model/questions.ts';
+import { ITEMS_MAX } from '../../downstream/read-model/queries/partition-queries.ts';
+import type { Page, QuestionOptions, QuestionProblem, Search } from '../../downstream/read-model/queries.ts';
 import type { ServiceContext } from './gateway-context.ts';
 import { operations } from './operations.ts';
 import { NO_HISTORY, refusalOfQuery, scopeOf } from './queries.ts';

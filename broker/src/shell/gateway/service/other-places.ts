@@ -1,6 +1,6 @@
 /**
  * Passes on the correlation of a caller that is no proxy, from a cluster that is no place of its key. It makes the claims of a proxy
- * (`proxy/texts/README.md`): the cluster that takes the message may be another one for each call, and knows only its own ids and locks.
+ * (`proxy/routing-keys/README.md`): the cluster that takes the message may be another one for each call, and knows only its own ids and locks.
  */
 import { type Claim, type Verdict, verdictOf } from '../../../core/protocol/claim.ts';
 import type { FleetList } from '../../../core/protocol/fleet-list.ts';

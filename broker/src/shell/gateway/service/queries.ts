@@ -3,7 +3,7 @@ import { wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
-import type { PositionToken, QuestionOptions, QuestionProblem } from '../../downstream/read-model/questions.ts';
+import type { PositionToken, QuestionOptions, QuestionProblem } from '../../downstream/read-model/queries.ts';
 import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import type { Caller } from './authorization/caller.ts';
 import type { ServiceContext } from './gateway-context.ts';

@@ -4,7 +4,7 @@ import { status } from '../../../core/protocol/status.ts';
 import { OBJECT_PREFIX_DIGITS } from '../../../core/protocol/values/object-reference.ts';
 import type { FindReferencedObjectsRequest, FindReferencedObjectsResponse } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { ANY_OBJECT, RELEASES_KEPT_MS } from '../../downstream/read-model/object-releases.ts';
-import type { QuestionProblem } from '../../downstream/read-model/questions.ts';
+import type { QuestionProblem } from '../../downstream/read-model/queries.ts';
 import { allItems } from '../../downstream/read-model/whole-searches.ts';
 import { firstObjectIds, OBJECT_IDS_MAX } from '../../partition/replica/state/referenced-objects.ts';
 import type { GatewayContext } from './gateway-context.ts';

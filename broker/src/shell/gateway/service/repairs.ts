@@ -5,7 +5,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { keysToReserve } from '../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
-import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../downstream/read-model/questions.ts';
+import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../downstream/read-model/queries.ts';
 import {
   type BatchControl,
   type BatchRecord,

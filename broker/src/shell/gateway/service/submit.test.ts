@@ -7,7 +7,7 @@ import { OutcomeBatch } from '@millrace/proto/v1/job_stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { type FakeGateway, failure, openFakeGateway, unary } from '../../api/testing/fake-gateway.ts';
-import type { ReadModel } from '../../downstream/read-model/questions.ts';
+import type { ReadModel } from '../../downstream/read-model/queries.ts';
 import type { Answer } from '../../partition/replica/partition.ts';
 import { Caller } from './authorization/caller.ts';
 import { createInstances } from './commands/create-instances.ts';

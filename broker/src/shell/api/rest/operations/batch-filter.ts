@@ -2,12 +2,12 @@
  * Reads the filter of a batch operation. In a search, an empty part means "not asked". Here it would change
  * everything when a program has found nothing to change, so it is refused.
  */
-import { isObject } from '../../../downstream/read-model/questions/conditions.ts';
-import { oversizedFilter } from '../../../downstream/read-model/questions/limits.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import { isObject } from '../../../downstream/read-model/queries/conditions.ts';
+import { oversizedFilter } from '../../../downstream/read-model/queries/limits.ts';
+import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import type { RestRequest } from '../operation.ts';
-import { membersOf, readJson } from '../questions/ask.ts';
+import { membersOf, readJson } from '../queries/ask.ts';
 
 const encoder = new TextEncoder();
 

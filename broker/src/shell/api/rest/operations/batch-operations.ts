@@ -25,8 +25,8 @@ import {
   requesterOf,
   writeJson,
 } from '../operation.ts';
-import { ask, asker, read, search } from '../questions/ask.ts';
-import { get } from '../questions/get.ts';
+import { ask, asker, read, search } from '../queries/ask.ts';
+import { get } from '../queries/get.ts';
 import { anything, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
 import { withUniqueMembers } from '../unique-members.ts';
 import { batchFilter } from './batch-filter.ts';

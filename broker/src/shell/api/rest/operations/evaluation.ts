@@ -9,8 +9,8 @@ import { evaluateDecision } from '../../../gateway/service/commands/evaluate-dec
 import { checkedVariables } from '../../../gateway/service/request-fields.ts';
 import { invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { command, type HistoryContext, JsonText, type Operation, type RestRequest, readBody, writeJson } from '../operation.ts';
-import { asker } from '../questions/ask.ts';
-import { visibleValues } from '../questions/user-tasks.ts';
+import { asker } from '../queries/ask.ts';
+import { visibleValues } from '../queries/user-tasks.ts';
 import { anything, document, integer, key, list, nullable, object, optional, text } from '../shape.ts';
 import { tenantId } from './common-members.ts';
 

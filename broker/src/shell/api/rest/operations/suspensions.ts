@@ -1,7 +1,7 @@
 /** Suspends and resumes. Camunda has the calls for instances; those for processes and job types are ours. */
 import * as commands from '../../../gateway/service/commands/suspension-commands.ts';
 import { command, type Operation } from '../operation.ts';
-import { search } from '../questions/ask.ts';
+import { search } from '../queries/ask.ts';
 import { flag, object, optional, text } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';
 

@@ -9,7 +9,7 @@ import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance
 import { JOB_STATES } from '../collections.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
-import { instanceCreated } from './deeds.ts';
+import { instanceCreated } from './audit-entries.ts';
 import { withFlow } from './lookups.ts';
 import type { Projection } from './projection.ts';
 import { jsonOrNull, keyOrNull, type Tables, textOrNull } from './tables.ts';

@@ -1,6 +1,6 @@
 /**
  * Projects suspensions. The rows of instances stay as they are: a suspension of a process would change millions of
- * them. `questions/suspension-sql.ts` derives the state.
+ * them. `queries/suspension-sql.ts` derives the state.
  */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { SUSPENSION_KINDS } from '../../../../core/protocol/values/suspension.ts';

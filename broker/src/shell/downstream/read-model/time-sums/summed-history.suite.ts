@@ -7,7 +7,7 @@ import { positionCountOf } from '../../../../core/protocol/expand-record.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { HAS_RUN_STATES, HAS_TIME_SUMS, remembered } from '../meta.ts';
-import type { QuestionOptions, ReadModel } from '../questions.ts';
+import type { QuestionOptions, ReadModel } from '../queries.ts';
 import { type Batch, ReadModelWriter } from '../read-model-writer.ts';
 import { change, type Database, query } from '../statements.ts';
 import { event, inOrder, testDatabase } from '../test-database.suite.ts';

@@ -6,7 +6,7 @@ import { EngineFleet } from '../../../../core/engine/testing/engine-fleet.suite.
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { binOf, boundOf } from '../../../../summaries/durations.ts';
 import { HAS_TIME_SUMS } from '../meta.ts';
-import type { VisiblePart } from '../questions.ts';
+import type { VisiblePart } from '../queries.ts';
 import { testDatabase } from '../test-database.suite.ts';
 import { SERIES_MAX } from './series.ts';
 import { during, eventAt, SummedHistory, totalOf } from './summed-history.suite.ts';

@@ -1,7 +1,7 @@
 /** A history of an old release is upgraded when its writer opens it. */
 import { expect, onTestFinished, test } from 'vitest';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
-import { PartitionQuestions } from '../questions/partition-questions.ts';
+import { PartitionQuestions } from '../queries/partition-queries.ts';
 import { ReadModelWriter } from '../read-model-writer.ts';
 import { prepareSchema } from '../schema.ts';
 import { change, type Database, query } from '../statements.ts';

@@ -2,9 +2,9 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnswerSource, Gathered } from '../../../downstream/read-model/answer-source.ts';
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
-import { isObject, type Test, testsOf } from '../../../downstream/read-model/questions/conditions.ts';
-import type { Question } from '../../../downstream/read-model/questions/thread-messages.ts';
-import type { Freshness, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import { isObject, type Test, testsOf } from '../../../downstream/read-model/queries/conditions.ts';
+import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { Freshness, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import {
   absentClusters,
   byOperation,

@@ -6,7 +6,7 @@ import { partitionNumber, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { BatchOperationState } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';
 import { clusterOfKey } from './coverage.ts';

@@ -1,6 +1,6 @@
 /** Tells listeners when the read model of any cluster has changed. The clusters are watched only while somebody listens. */
 import { QueriesService, type WatchChangesResponse } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
-import type { Freshness, MissingCluster } from '../../../downstream/read-model/questions.ts';
+import type { Freshness, MissingCluster } from '../../../downstream/read-model/queries.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { missingNow } from './coverage.ts';

@@ -4,10 +4,10 @@ import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../../../core/protoco
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { collections } from '../../../downstream/read-model/collections.ts';
-import { DEFINITION_KEYS } from '../../../downstream/read-model/questions/columns.ts';
-import { isObject } from '../../../downstream/read-model/questions/conditions.ts';
-import type { Question } from '../../../downstream/read-model/questions/thread-messages.ts';
-import type { MissingCluster } from '../../../downstream/read-model/questions.ts';
+import { DEFINITION_KEYS } from '../../../downstream/read-model/queries/columns.ts';
+import { isObject } from '../../../downstream/read-model/queries/conditions.ts';
+import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { MissingCluster } from '../../../downstream/read-model/queries.ts';
 import type { Refusal } from '../../service/refusal.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 

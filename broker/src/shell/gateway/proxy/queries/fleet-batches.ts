@@ -7,7 +7,7 @@ import {
   WriteBatchOperationRequest,
   type WriteBatchOperationResponse,
 } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
-import type { PositionToken, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { canChange, notChangeable } from '../../service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';
 import { type ChosenItems, ItemList, visitItems } from '../../service/batch-operations/item-list.ts';

@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { type ReadInstanceRecordsRequest, RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
-import type { PositionToken, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { locateAt, locateAtLost } from '../../fleet/locate-keys.ts';
 import { type Locate, locateInFleet } from '../../service/moved-keys.ts';
 import type { FollowContext } from '../../service/records/follow-targets.ts';

@@ -2,11 +2,11 @@
 
 import { partitionNumber, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isAboutDeployed } from '../../../downstream/read-model/answer-source.ts';
-import { DEFINITION_KEYS } from '../../../downstream/read-model/questions/columns.ts';
-import { isObject, type LooseFilter } from '../../../downstream/read-model/questions/conditions.ts';
-import type { Answers, Question } from '../../../downstream/read-model/questions/thread-messages.ts';
-import { invalid } from '../../../downstream/read-model/questions/values.ts';
-import type { QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import { DEFINITION_KEYS } from '../../../downstream/read-model/queries/columns.ts';
+import { isObject, type LooseFilter } from '../../../downstream/read-model/queries/conditions.ts';
+import type { Answers, Question } from '../../../downstream/read-model/queries/thread-messages.ts';
+import { invalid } from '../../../downstream/read-model/queries/values.ts';
+import type { QuestionProblem } from '../../../downstream/read-model/queries.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 
 /** Nothing has it. */

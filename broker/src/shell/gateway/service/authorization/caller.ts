@@ -1,7 +1,7 @@
 /** A caller who is known. This is the only place that decides who may do what. */
 
 import { status } from '../../../../core/protocol/status.ts';
-import type { VisiblePart } from '../../../downstream/read-model/questions.ts';
+import type { VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Operation, Permission, Requirement } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 

@@ -11,7 +11,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import type { ScheduleScopes } from '../../../../core/protocol/values/schedule.ts';
 import { isAllowed } from '../../../../core/protocol/values/schedule.ts';
 import type { CollectionName } from '../../../downstream/read-model/collections.ts';
-import type { PositionToken, ReadModel, VisiblePart } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken, ReadModel, VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { latestPosition } from '../latest-position.ts';
 import type { Operation } from '../operations.ts';

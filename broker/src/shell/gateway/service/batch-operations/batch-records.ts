@@ -4,7 +4,7 @@ import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { type BatchOperationState, batchOperation } from '../../../../core/protocol/values/batch-operation.ts';
-import type { PositionToken } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';

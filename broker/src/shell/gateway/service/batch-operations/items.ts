@@ -4,7 +4,7 @@ import { counterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { both, visitAll } from '../../../downstream/read-model/whole-searches.ts';
 import { type BatchItem, type ChosenItems, ItemList, piecesOf } from './item-list.ts';
 

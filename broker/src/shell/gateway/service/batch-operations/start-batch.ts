@@ -2,7 +2,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
-import type { PositionToken } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { suspension } from '../../../../core/protocol/values/suspension.ts';
-import type { ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { ReadModel } from '../../../downstream/read-model/queries.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { limitedToTenants, refusalOfTarget } from '../authorization/command-limits.ts';
 

@@ -8,7 +8,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { ENTRY_KINDS, journal, type NewEntry } from '../../../../core/protocol/values/journal.ts';
 import { JournalWritten } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
-import type { VisiblePart } from '../../../downstream/read-model/questions.ts';
+import type { VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Caller } from '../authorization/caller.ts';
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';

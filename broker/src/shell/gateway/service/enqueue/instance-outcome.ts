@@ -5,7 +5,7 @@ import { isJobDefinition, RESULT_VARIABLE } from '../../../../core/protocol/job-
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, Page, PositionToken, QuestionProblem, ReadModel, Search } from '../../../downstream/read-model/questions.ts';
+import type { Filter, Page, PositionToken, QuestionProblem, ReadModel, Search } from '../../../downstream/read-model/queries.ts';
 import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { ServiceContext } from '../gateway-context.ts';

@@ -4,7 +4,7 @@ import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import type { Filter, QuestionProblem } from '../../../downstream/read-model/queries.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { listJobLimits } from '../list-job-limits.ts';
 import { type Operation, operations } from '../operations.ts';

@@ -5,7 +5,7 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { PositionToken, QuestionOptions } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken, QuestionOptions } from '../../../downstream/read-model/queries.ts';
 import { startBatch } from '../batch-operations/start-batch.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';

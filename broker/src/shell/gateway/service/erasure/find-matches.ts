@@ -2,7 +2,7 @@
 
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { Filter, QuestionOptions, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { inPieces } from '../batch-operations/items.ts';
 import { refusalOfQuery } from '../queries.ts';
 import type { Refusal } from '../refusal.ts';

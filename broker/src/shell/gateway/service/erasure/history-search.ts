@@ -2,7 +2,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { inPieces } from '../batch-operations/items.ts';
 

@@ -3,7 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { InspectErasureResponse } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { READ_MODEL } from '../../../downstream/exporters/exporter-spec.ts';
-import type { PositionToken } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { BrokerView, ExporterView, GatewayContext } from '../gateway-context.ts';
 import { latestPosition } from '../latest-position.ts';
 import { NO_HISTORY } from '../queries.ts';

@@ -2,7 +2,7 @@
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { runOutput, SWEEP_LEVEL } from '../../../../core/protocol/values/run-output.ts';
-import type { PositionToken, QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken, QuestionProblem } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import type { GatewayContext } from '../gateway-context.ts';

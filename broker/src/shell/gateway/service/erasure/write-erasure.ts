@@ -3,7 +3,7 @@ import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { historyDeletion } from '../../../../core/protocol/values/history-deletion.ts';
-import type { PositionToken } from '../../../downstream/read-model/questions.ts';
+import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';

@@ -4,7 +4,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { BATCH_OPERATION_TYPES, keysToReserve, LARGE_BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { WriteBatchOperationRequest } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
-import { isObject } from '../../../downstream/read-model/questions/conditions.ts';
+import { isObject } from '../../../downstream/read-model/queries/conditions.ts';
 import { type BatchRecord, changeBatchState, isBatchControl, writeBatch } from '../batch-operations/batch-records.ts';
 import { batchScope } from '../batch-operations/start-batch.ts';
 import type { GatewayContext } from '../gateway-context.ts';

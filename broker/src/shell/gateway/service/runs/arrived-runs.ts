@@ -5,7 +5,7 @@
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, Page, Search } from '../../../downstream/read-model/questions.ts';
+import type { Filter, Page, Search } from '../../../downstream/read-model/queries.ts';
 import { both } from '../../../downstream/read-model/whole-searches.ts';
 import type { Refusal } from '../refusal.ts';
 import type { RunHistory } from './run-history.ts';

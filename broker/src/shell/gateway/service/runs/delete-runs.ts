@@ -4,7 +4,7 @@ import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';

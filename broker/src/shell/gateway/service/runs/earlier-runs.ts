@@ -7,7 +7,7 @@ import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/queries.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
 import type { Requester } from '../submit.ts';

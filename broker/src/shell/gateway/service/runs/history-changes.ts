@@ -1,7 +1,7 @@
 /** Tells the watches of a gateway when a run has changed that may concern them. They share the questions, so an idle watch asks none. */
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { Filter, Statistics } from '../../../downstream/read-model/questions.ts';
+import type { Filter, Statistics } from '../../../downstream/read-model/queries.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';

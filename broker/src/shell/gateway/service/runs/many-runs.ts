@@ -9,7 +9,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem } from '../../../../core/protocol/tags.ts';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';

@@ -5,7 +5,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { keyLookup } from '../../../../core/protocol/values/instance-move.ts';
 import { LeavingAnswer, LeavingQuery } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import type { ServiceContext } from '../gateway-context.ts';

@@ -14,7 +14,7 @@ import type {
   ReadModel,
   Search,
   Statistics,
-} from '../../../downstream/read-model/questions.ts';
+} from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import type { Operation } from '../operations.ts';

@@ -3,7 +3,7 @@ import type { RunRef } from '@millrace/proto/v1/runs';
 import { SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Target } from './run-commands.ts';

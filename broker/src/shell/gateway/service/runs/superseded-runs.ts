@@ -3,7 +3,7 @@ import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/queries.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
 import type { Refusal } from '../refusal.ts';

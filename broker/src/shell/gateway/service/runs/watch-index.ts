@@ -1,6 +1,6 @@
 /** Finds the watches that a run may concern, without looking at the others. */
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions } from '../../../downstream/read-model/questions.ts';
+import type { Filter, QuestionOptions } from '../../../downstream/read-model/queries.ts';
 
 /** The fields by which a filter is ruled out. Those that tell most runs apart come first. */
 const FIELDS = ['tags', 'processDefinitionId', 'queue', 'state', 'tenantId'] as const;

@@ -2,7 +2,7 @@
 import { RunFilter, RunState, type WatchRunsResponse } from '@millrace/proto/v1/runs';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { wireKey } from '../../../../core/protocol/key.ts';
-import type { QuestionOptions } from '../../../downstream/read-model/questions.ts';
+import type { QuestionOptions } from '../../../downstream/read-model/queries.ts';
 import { Caller } from '../authorization/caller.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { demandsOf, traitsOf, WatchIndex } from './watch-index.ts';

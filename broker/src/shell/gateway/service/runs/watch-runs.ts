@@ -4,7 +4,7 @@ import { jobTypeOfProcess } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { Filter, Page } from '../../../downstream/read-model/questions.ts';
+import type { Filter, Page } from '../../../downstream/read-model/queries.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';

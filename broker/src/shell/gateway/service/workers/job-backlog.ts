@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobsByPhase } from '../../../../summaries/job-counts.ts';
-import type { QuestionOptions, QuestionProblem, ReadModel, Statistics } from '../../../downstream/read-model/questions.ts';
+import type { QuestionOptions, QuestionProblem, ReadModel, Statistics } from '../../../downstream/read-model/queries.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { listJobLimits } from '../list-job-limits.ts';
 import { operations } from '../operations.ts';

@@ -1,0 +1,124 @@
+/**
+ * The histories that one question reads when it follows moves. A proxy has those of all clusters. A broker has its own, and asks
+ * another cluster as a proxy does once a key leads there, so the rules of both apply to the caller.
+ */
+import { clusterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import type { AnswerSource, Gathered } from '../../../downstream/read-model/answer-source.ts';
+import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
+import type { LooseFilter } from '../../../downstream/read-model/queries/conditions.ts';
+import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Channel } from '../../../gateway/fleet/channel.ts';
+import { definitionKeysOf } from '../../../gateway/fleet/definition-keys.ts';
+import { oldestOf } from '../../../gateway/proxy/queries/change-notices.ts';
+import { askCluster } from '../../../gateway/proxy/queries/cluster-answers.ts';
+import { clusterOfPartition } from '../../../gateway/proxy/queries/coverage.ts';
+import { type Refusal, refuse } from '../../../gateway/service/refusal.ts';
+import type { HistoryContext } from '../operation.ts';
+
+export class MovedHistories {
+  readonly #own: ReadModel;
+  readonly #context: HistoryContext;
+  readonly #abroad = new Map<number, Channel>();
+  /** By partition: a position behind the arrivals that questions rely on. */
+  readonly #arrivals = new Map<number, PositionToken>();
+
+  constructor(own: ReadModel, context: HistoryContext) {
+    this.#own = own;
+    this.#context = context;
+  }
+
+  /** Whether a key has led a broker to another cluster. */
+  get isAbroad(): boolean {
+    return this.#abroad.size > 0;
+  }
+
+  /** Makes later questions see the arrivals of these keys. Resolves with a refusal if a partition that exists cannot be asked. */
+  async include(keys: readonly string[]): Promise<Refusal | undefined> {
+    const ofEachPartition = new Map(keys.map((key) => [partitionOfKey(BigInt(key)), BigInt(key)]));
+    const positions = await Promise.all([...ofEachPartition.values()].map((key) => this.#positionOf(key)));
+    for (const position of positions) if (!isProblem<Refusal>(position)) this.#arrivals.set(position.partitionId, position);
+    return positions.find((position): position is Refusal => isProblem<Refusal>(position) && !isGone(position));
+  }
+
+  /** An answer can have keys of other clusters, with which a program asks on. Adds those of these clusters that respond. */
+  async includeIssuers(keys: readonly string[]): Promise<void> {
+    const ofEachCluster = new Map(keys.map((key) => [clusterOfKey(BigInt(key)), BigInt(key)]));
+    for (const [id, key] of ofEachCluster)
+      if (this.#isElsewhere(key) && isProblem<Refusal>(await this.#positionOf(key))) this.#abroad.delete(id);
+  }
+
+  /** Whether the partition that has issued a key is removed, or is in another cluster than this broker. */
+  async lacksIssuerOf(key: string): Promise<boolean> {
+    if (this.#isElsewhere(BigInt(key))) return true;
+    const position = await this.#context.gateway.repairs.processedPosition(BigInt(key));
+    return isProblem<Refusal>(position) && isGone(position);
+  }
+
+  /** Returns options that also wait for the arrivals. */
+  awaiting(options: QuestionOptions): QuestionOptions {
+    if (this.#arrivals.size === 0) return options;
+    const tokens = [...(options.after ?? []), ...this.#arrivals.values()].sort((one, other) => Number(one.position - other.position));
+    return { ...options, after: [...new Map(tokens.map((token) => [token.partitionId, token])).values()] };
+  }
+
+  /** `wanted`: other clusters than that of a broker add only the items that match this, too. */
+  readModel(wanted?: LooseFilter): ReadModel {
+    if (!this.isAbroad || !(this.#own instanceof MergedReadModel)) return this.#own;
+    const { source } = this.#own;
+    return new MergedReadModel({
+      ask: (question, options) => this.#ask(source, question, wanted, options),
+      freshness: () => source.freshness(),
+      onChange: (listener) => source.onChange(listener),
+    });
+  }
+
+  /** Whether this is a broker, and the key is of another cluster. */
+  #isElsewhere(key: bigint): boolean {
+    const { otherClusters, gateway } = this.#context;
+    return otherClusters !== undefined && clusterOfKey(key) !== gateway.cluster.clusterId;
+  }
+
+  async #positionOf(key: bigint): Promise<PositionToken | Refusal> {
+    if (!this.#isElsewhere(key)) return await this.#context.gateway.repairs.processedPosition(key);
+    const channel = (await this.#context.otherClusters?.())?.get(clusterOfKey(key));
+    if (channel === undefined) return refuse(status.NOT_FOUND, `cluster ${clusterOfKey(key)} is not in the fleet`);
+    this.#abroad.set(clusterOfKey(key), channel);
+    const response = await channel.call(RepairsService.getProcessedPosition, { key });
+    if (!isProblem(response)) return response.position ?? refuse(status.INTERNAL, 'internal error: an answer has no position');
+    return refuse(response.code, `cluster ${clusterOfKey(key)}: ${response.problem}`);
+  }
+
+  async #ask(own: AnswerSource, question: Question, wanted: LooseFilter | undefined, options: QuestionOptions) {
+    const ownId = this.#context.gateway.cluster.clusterId;
+    const isOwn = (partition: number): boolean => !this.#abroad.has(clusterOfPartition(partition));
+    const partitions = options.partitions?.filter(isOwn);
+    const after = options.after?.filter(({ partitionId }) => isOwn(partitionId));
+    const others = [...this.#abroad].filter(([id]) => options.partitions?.some((one) => clusterOfPartition(one) === id) ?? true);
+    const results = await Promise.all([
+      ...(partitions?.length === 0 ? [] : [own.ask(question, { ...options, partitions, after })]),
+      ...others.map(([id, channel]) =>
+        askCluster({ id, channel, definitionKeys: definitionKeysOf(id, ownId) }, narrowed(question, wanted), options),
+      ),
+    ]);
+    const problem = results.find((result) => isProblem<QuestionProblem>(result));
+    if (problem !== undefined) return problem;
+    const all = results as readonly Gathered[];
+    const freshnesses = all.map(({ freshness }) => freshness);
+    return { answers: all.flatMap(({ answers }) => answers), freshness: oldestOf(freshnesses, []) };
+  }
+}
+
+function isGone({ code }: Refusal): boolean {
+  return code === status.NOT_FOUND || code === status.INVALID_ARGUMENT;
+}
+
+function narrowed(question: Question, wanted: LooseFilter | undefined): Question {
+  if (wanted === undefined) return question;
+  const within = <T extends object>(about: T): T => ('filter' in about ? { ...about, filter: { $and: [about.filter, wanted] } } : about);
+  if (question.kind === 'search') return { ...question, search: within(question.search) };
+  return question.kind === 'statistics' ? { ...question, about: within(question.about) } : question;
+}

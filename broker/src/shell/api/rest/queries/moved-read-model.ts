@@ -1,0 +1,172 @@
+/** A read model for one request that follows keys through moves, so that a program does not take a move for a cancellation. */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { CollectionName } from '../../../downstream/read-model/collections.ts';
+import { isObject, type LooseFilter } from '../../../downstream/read-model/queries/conditions.ts';
+import { mergeStatistics } from '../../../downstream/read-model/queries/merge.ts';
+import type {
+  DeployedFile,
+  Filter,
+  Found,
+  Freshness,
+  Page,
+  QuestionOptions,
+  QuestionProblem,
+  ReadModel,
+  Search,
+  Statistics,
+} from '../../../downstream/read-model/queries.ts';
+import type { HistoryContext } from '../operation.ts';
+import { keysIn, type Movable, type NamedKey, OWN_KEYS, withLaterKeys } from './moved-filters.ts';
+import { MovedHistories } from './moved-histories.ts';
+import { LostTrail, MovedTrails, mayHaveLeft } from './moved-trails.ts';
+
+/** Most times that a question is repeated because its instances have moved on meanwhile. */
+const REPEATS_MAX = 10;
+
+/** The collection whose filter a statistic takes. */
+const FILTERED: { readonly [S in keyof Statistics]?: CollectionName } = {
+  elements: 'processInstances',
+  errors: 'incidents',
+  messageSubscriptions: 'messageSubscriptions',
+  jobEvents: 'jobs',
+};
+
+type Counts<S extends keyof Statistics> = Freshness & { readonly items: readonly Statistics[S]['item'][] };
+
+/** What the repetition of a question knows. */
+interface Followed {
+  readonly histories: MovedHistories;
+  readonly trails: MovedTrails;
+  readonly named: readonly NamedKey[];
+  readonly options: QuestionOptions;
+}
+
+export class MovedReadModel implements ReadModel {
+  readonly #plain: ReadModel;
+  readonly #context: HistoryContext;
+  readonly #keepsEnded: boolean;
+
+  /** `keepsEnded`: searches also find the items that a move has ended at its source. */
+  constructor(plain: ReadModel, context: HistoryContext, keepsEnded: boolean) {
+    this.#plain = plain;
+    this.#context = context;
+    this.#keepsEnded = keepsEnded;
+  }
+
+  async search<C extends CollectionName>(
+    collection: C,
+    search: Search<C>,
+    options: QuestionOptions = {},
+  ): Promise<Page<C> | QuestionProblem> {
+    return await this.#follow(await this.#plain.search(collection, search, options), search.filter, options, (followed) => {
+      // At its own address, a cluster goes on listing the instances that have left it.
+      const keepsEnded = this.#keepsEnded || (collection === 'processInstances' && followed.histories.isAbroad);
+      const { readModel, filter } = rewritten(collection, search.filter, followed, keepsEnded);
+      return readModel.search(collection, { ...search, filter: filter as Filter<C> }, followed.options);
+    });
+  }
+
+  async get<C extends CollectionName>(collection: C, key: string, options: QuestionOptions = {}): Promise<Found<C> | QuestionProblem> {
+    const first = await this.#plain.get(collection, key, options);
+    if (isProblem<QuestionProblem>(first) || !Object.hasOwn(OWN_KEYS, collection)) return first;
+    if (first.item !== undefined && !mayHaveLeft(collection as Movable, first.item)) return first;
+    const read = ({ histories, trails, options: later }: Followed): Promise<Found<C> | QuestionProblem> =>
+      histories.readModel().get(collection, trails.present(key), later);
+    // A read needs only the present key, so it does not search the places between.
+    const found = await this.#follow(first, { [OWN_KEYS[collection as Movable]]: key }, options, read, false);
+    if (!isProblem<QuestionProblem>(found)) return found.item === undefined ? first : found;
+    // A broker can at least say where the instance has gone.
+    const isBroker = this.#context.otherClusters !== undefined;
+    return isBroker && collection === 'processInstances' && first.item !== undefined && found.kind !== 'timeout' ? first : found;
+  }
+
+  async statistics<S extends keyof Statistics>(
+    name: S,
+    about: Statistics[S]['about'],
+    options: QuestionOptions = {},
+  ): Promise<Counts<S> | QuestionProblem> {
+    const first = await this.#plain.statistics(name, about, options);
+    const { filter: given, processInstanceKey }: LooseFilter = isObject(about) ? about : {};
+    if (typeof processInstanceKey === 'string')
+      return await this.#follow(first, { processInstanceKey }, options, async (followed) => {
+        if (name === 'elements') return await elementCounts(processInstanceKey, followed);
+        const present = { ...about, processInstanceKey: followed.trails.present(processInstanceKey) };
+        return await followed.histories.readModel().statistics(name, present, followed.options);
+      });
+    const collection = FILTERED[name];
+    if (collection === undefined) return first;
+    return await this.#follow(first, given, options, (followed) => {
+      const { readModel, filter } = rewritten(collection, given, followed, false);
+      return readModel.statistics(name, { ...about, filter }, followed.options);
+    });
+  }
+
+  deployedFile(key: string, options?: QuestionOptions): Promise<DeployedFile | QuestionProblem> {
+    return this.#plain.deployedFile(key, options);
+  }
+
+  freshness(): Freshness {
+    return this.#plain.freshness();
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.#plain.onChange(listener);
+  }
+
+  /** An answer holds if no key of its filter has moved by the time after it. The first one has checked the filter. */
+  async #follow<T extends object>(
+    first: T | QuestionProblem,
+    filter: unknown,
+    options: QuestionOptions,
+    again: (followed: Followed) => Promise<T | QuestionProblem>,
+    withPlaces = true,
+  ): Promise<T | QuestionProblem> {
+    const named = isProblem<QuestionProblem>(first) ? [] : keysIn(filter);
+    if (named.length === 0) return first;
+    const histories = new MovedHistories(this.#plain, this.#context);
+    const trails = new MovedTrails(histories, this.#context, options);
+    try {
+      await histories.includeIssuers(named.flatMap(({ key, isExcluded }) => (isExcluded ? [] : [key])));
+      let answer = first;
+      const isOutdated = async (repeats: number): Promise<boolean> =>
+        (await trails.advance(named, withPlaces)) || (repeats === 0 && histories.isAbroad);
+      for (let repeats = 0; !isProblem<QuestionProblem>(answer) && (await isOutdated(repeats)); repeats++) {
+        if (repeats === REPEATS_MAX) return { kind: 'unavailable', problem: 'the instances of the filter keep moving: ask again' };
+        answer = await again({ histories, trails, named, options: histories.awaiting(options) });
+      }
+      return answer;
+    } catch (error) {
+      if (error instanceof LostTrail) return error.problem;
+      throw error;
+    }
+  }
+}
+
+/** Returns a filter with the later keys, and whom to ask. A broker adds from other clusters only what the keys lead to. */
+function rewritten(collection: CollectionName, given: unknown, { histories, trails, named }: Followed, keepsEnded: boolean) {
+  const filter = withLaterKeys(given as LooseFilter, { collection, keepsEnded, trailOf: (key) => trails.of(key) });
+  const alternatives = [...new Set(named.map(({ field }) => field))].map((field) => {
+    const later = named.flatMap((one) => (one.field === field && !one.isExcluded ? trails.of(one.key).keys : []));
+    return { [field]: { $in: [NO_KEY, ...later] } };
+  });
+  return { filter, readModel: histories.readModel({ $or: alternatives }) };
+}
+
+/** Nothing has it. An empty list would select all. */
+const NO_KEY = '0';
+
+/** Adds up the counts of all places of an instance. An element that has moved counts only where it has gone. */
+async function elementCounts(key: string, { histories, trails, options }: Followed): Promise<Counts<'elements'> | QuestionProblem> {
+  const lists: Statistics['elements']['item'][][] = [];
+  let freshness: Freshness = { behindMs: 0, completeSince: null };
+  for (const processInstanceKey of trails.of(key).keys) {
+    const found = await histories.readModel().statistics('elements', { processInstanceKey }, options);
+    if (isProblem<QuestionProblem>(found)) return found;
+    const moved = (await trails.movedElements(processInstanceKey)).filter(({ type }) => type !== 'MULTI_INSTANCE_BODY');
+    lists.push(
+      found.items.map((item) => ({ ...item, canceled: item.canceled - moved.filter((one) => one['elementId'] === item.elementId).length })),
+    );
+    freshness = found;
+  }
+  return { ...freshness, items: mergeStatistics('elements', lists) as unknown as Counts<'elements'>['items'] };
+}

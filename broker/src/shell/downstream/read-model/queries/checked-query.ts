@@ -1,0 +1,76 @@
+/** Checks the form of a question that comes from another program. The partitions check its fields and values. */
+import { collections } from '../collections.ts';
+import type { QuestionProblem, VisiblePart } from '../queries.ts';
+import { isObject, type LooseFilter } from './conditions.ts';
+import { oversizedFilter } from './limits.ts';
+import { mergings } from './merge.ts';
+import { ITEMS_MAX } from './partition-queries.ts';
+import type { Question } from './thread-messages.ts';
+import { invalid } from './values.ts';
+
+/** A question as a proxy sends it. */
+export interface SentQuestion {
+  readonly question: Question;
+  /** What the rules of the proxy let the caller see. */
+  readonly visible?: readonly VisiblePart[] | undefined;
+  /** See `QuestionOptions`. */
+  readonly partitions?: readonly number[] | undefined;
+}
+
+/** Reads the JSON of a {@link SentQuestion}. */
+export function readQuestion(json: string): SentQuestion | QuestionProblem {
+  const sent = parsed(json);
+  if (!isObject(sent) || !isObject(sent['question'])) return invalid("the request is not a JSON object with a 'question'");
+  const { question, visible = [], partitions = [] } = sent;
+  if (!isListOf(visible, isVisiblePart)) return invalid("'visible' is not a list of tenants and processes");
+  if (!isListOf(partitions, Number.isSafeInteger)) return invalid("'partitions' is not a list of numbers");
+  return problemOf(question) ?? (sent as unknown as SentQuestion);
+}
+
+function parsed(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+}
+
+function problemOf({ kind, collection, key, keys, search, name, about }: LooseFilter): QuestionProblem | undefined {
+  if (kind === 'statistics') {
+    if (!isNameIn(name, mergings)) return unknown('statistic', name);
+    return isObject(about) ? oversizedFilter(about) : invalid("'about' is not a JSON object");
+  }
+  if (kind !== 'file' && kind !== 'get' && kind !== 'items' && kind !== 'search') return unknown('kind of question', kind);
+  if (kind !== 'file' && !isNameIn(collection, collections)) return unknown('collection', collection);
+  if (kind === 'search') return isSearch(search) ? oversizedFilter(search['filter']) : invalid("'search' has a wrong 'sort' or 'page'");
+  if (kind !== 'items') return isText(key) ? undefined : invalid("'key' is not a string");
+  const areKeys = isListOf(keys, Number.isSafeInteger) && keys.length <= ITEMS_MAX;
+  return areKeys ? undefined : invalid(`'keys' is not a list of at most ${ITEMS_MAX} numbers`);
+}
+
+function unknown(what: string, name: unknown): QuestionProblem {
+  return invalid(`this cluster knows no ${what} ${JSON.stringify(name)}: upgrade it to the release of the proxy`);
+}
+
+function isSearch(search: unknown): search is LooseFilter {
+  if (!isObject(search)) return false;
+  const { sort = [], page = {} } = search;
+  const isSort = (entry: unknown): boolean => isObject(entry) && isText(entry['order'] ?? '');
+  return isListOf(sort, isSort) && isObject(page) && isText(page['after'] ?? '') && isText(page['before'] ?? '');
+}
+
+function isVisiblePart(part: unknown): boolean {
+  return isObject(part) && isListOf(part['tenantIds'] ?? [], isText) && isListOf(part['processIds'] ?? [], isText);
+}
+
+function isNameIn(name: unknown, known: object): boolean {
+  return typeof name === 'string' && Object.hasOwn(known, name);
+}
+
+function isText(value: unknown): boolean {
+  return typeof value === 'string';
+}
+
+function isListOf(value: unknown, isItem: (item: unknown) => boolean): value is readonly unknown[] {
+  return Array.isArray(value) && value.every((item) => isItem(item));
+}
