@@ -96,6 +96,16 @@ test('a reader sees attempt, progress and lines as text, and a stranger can neit
   expect(text).not.toContain('\u001b');
 });
 
+test('the lines of one report have the times at which they were written', async () => {
+  const { client, attempt, filter } = await running();
+  const lines = [900, 600, undefined].map((ageMs) => ({ level: 'INFO', message: 'line', ageMs }) as const);
+  await client.reportProgress({ ...attempt, lines });
+  const times = async () => (await all(client.jobLogs.search({ filter }))).map(({ time }) => Date.parse(time));
+  await expect.poll(times, WAIT).toHaveLength(3);
+  const [first = 0, ...later] = await times();
+  expect(later.map((atMs) => atMs - first)).toEqual([300, 900]);
+});
+
 test('what is too much is cut and counted, and what is no count is refused', async () => {
   const { client, attempt, show, filter } = await running();
   const lines = Array.from({ length: 103 }, (_, index) => ({ level: 'INFO', message: `line ${index} `.padEnd(2_000, 'x') }) as const);

@@ -123,7 +123,7 @@ describe.each(['plain', 'restarted', 'moved'] as const)('%s', (mode) => {
 test('a report that is sent again adds only the lines that are new, also after the lease was extended', () => {
   const run = new RunEngines('restarted');
   const report = ({ key, leaseToken }: Attempt, offset: number, droppedLines: number, ...messages: string[]) => {
-    const lines = messages.map((message) => ({ level: 'INFO', message }) as const);
+    const lines = messages.map((message) => ({ level: 'INFO', message, ageMs: 0 }) as const);
     const answer = run.give('JOB_PROGRESS', 'REPORT', key, { leaseToken, offset, droppedLines, lines });
     return answer?.valueType === 'JOB_PROGRESS' ? [answer.value.droppedLines, ...answer.value.lines.map(({ message }) => message)] : [];
   };

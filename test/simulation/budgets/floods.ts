@@ -97,7 +97,7 @@ export const FLOODS: readonly Flood[] = [
   {
     name: 'progress and logs',
     command: ({ held: { key, leaseToken }, text }) =>
-      commandOf('JOB_PROGRESS', 'REPORT', { leaseToken, lines: [{ level: 'INFO', message: text }] }, key),
+      commandOf('JOB_PROGRESS', 'REPORT', { leaseToken, lines: [{ level: 'INFO', message: text, ageMs: 0 }] }, key),
   },
   {
     name: 'output',

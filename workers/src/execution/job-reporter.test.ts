@@ -68,9 +68,9 @@ test('lines from info on are sent with their plain fields, and the logger gets t
   });
   expect(reports.map(({ lines }) => lines)).toEqual([
     [
-      { level: 'INFO', message: 'read rows=3 file=a.csv request=[object]' },
-      { level: 'WARN', message: 'x'.repeat(1_001) },
-      { level: 'ERROR', message: 'refused error=no access' },
+      { level: 'INFO', message: 'read rows=3 file=a.csv request=[object]', ageMs: 0 },
+      { level: 'WARN', message: 'x'.repeat(1_001), ageMs: 0 },
+      { level: 'ERROR', message: 'refused error=no access', ageMs: 0 },
     ],
   ]);
   expect(log.info).toHaveBeenCalledWith('read', expect.objectContaining({ rows: 3, type: 'work' }));
@@ -99,6 +99,8 @@ test('lines are sent again with their offset through an outage, also when the ha
   }, 10_000);
   expect([completed, reports.length]).toEqual([1, 21]);
   expect(reports.at(-1)).toMatchObject({ offset: 0, droppedLines: 0, lines: [{ message: 'first' }, { message: 'last' }] });
+  const { atMs = 0, lines = [] } = reports.at(-1) ?? {};
+  expect(lines.map(({ ageMs = 0 }) => atMs - ageMs)).toEqual([0, 1_500]);
 });
 
 test.each([

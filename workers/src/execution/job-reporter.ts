@@ -27,8 +27,13 @@ const TEXT_LENGTH_MAX = 1_000;
 /** The envelope of a sealed text with so many bytes is no longer than that. */
 const SEALED_BYTES_MAX = 400;
 
-type Line = NonNullable<ReportProgressRequest['lines']>[number];
-export type LogLevel = Line['level'];
+export type LogLevel = NonNullable<ReportProgressRequest['lines']>[number]['level'];
+
+interface Line {
+  readonly level: LogLevel;
+  readonly message: string;
+  readonly atMs: number;
+}
 
 interface ReporterParts {
   readonly jobKey: RawJob['key'];
@@ -74,7 +79,8 @@ export class JobReporter {
   }
 
   addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
-    if (this.#lines.push({ level, message: this.#sendable(lineOf(message, fields, this.#parts.codec)) }) > LINES_MAX.waiting)
+    const { codec, timing } = this.#parts;
+    if (this.#lines.push({ level, message: this.#sendable(lineOf(message, fields, codec)), atMs: timing.now() }) > LINES_MAX.waiting)
       this.#forgetUntil(this.#first + 1);
     this.#plan();
   }
@@ -140,8 +146,9 @@ export class JobReporter {
 
   /** Lines stay until the broker has them. The offset tells it which ones it has got before. */
   async #call(): Promise<void> {
-    const { jobKey, gateway, channel, lease, log, stop } = this.#parts;
-    const [progress, lines, offset] = [this.#progress, this.#lines.slice(0, LINES_MAX.perCall), this.#confirmed];
+    const { jobKey, gateway, channel, lease, log, stop, timing } = this.#parts;
+    const [progress, offset, nowMs] = [this.#progress, this.#confirmed, timing.now()];
+    const lines = this.#lines.slice(0, LINES_MAX.perCall).map(({ atMs, ...line }) => ({ ...line, ageMs: Math.round(nowMs - atMs) }));
     const request = { jobKey, leaseToken: lease.token ?? '', progress, lines, droppedLines: this.#first - offset, offset };
     const end = this.#first + lines.length;
     try {

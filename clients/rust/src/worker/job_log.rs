@@ -172,7 +172,11 @@ impl Claim {
             if unsent.lines.len() == LINES_MAX {
                 unsent.forget(None, unsent.first + 1);
             }
-            unsent.lines.push_back(wire::LogLine { level: level.into(), message: cut(&self.coding.redact_line(message)) });
+            unsent.lines.push_back(wire::LogLine {
+                level: level.into(),
+                message: cut(&self.coding.redact_line(message)),
+                ..Default::default()
+            });
         });
     }
 

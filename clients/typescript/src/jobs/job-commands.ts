@@ -123,8 +123,10 @@ export interface SaveCheckpointRequest extends HandOverJobRequest {
 export interface ReportProgressRequest extends HandOverJobRequest {
   /** Whole numbers from 0. Default: it stays as it is. */
   readonly progress?: { readonly done: number; readonly of?: number | undefined; readonly message?: string | undefined } | undefined;
-  /** Lines for the job's log. All but the last 100 are dropped. */
-  readonly lines?: readonly { readonly level: 'INFO' | 'WARN' | 'ERROR'; readonly message: string }[] | undefined;
+  /** Lines for the job's log. All but the last 100 are dropped. `ageMs` says how long ago a line was written; the default is 0. */
+  readonly lines?:
+    | readonly { readonly level: 'INFO' | 'WARN' | 'ERROR'; readonly message: string; readonly ageMs?: number | undefined }[]
+    | undefined;
   /** How many lines the caller has dropped. Default: 0. */
   readonly droppedLines?: number | undefined;
   /** How many lines, sent or dropped, the earlier calls with this lease token had. With it, a repeated call adds no line twice. */

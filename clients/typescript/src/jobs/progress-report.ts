@@ -27,7 +27,7 @@ function reportOf({ jobKey, leaseToken, progress, lines = [], droppedLines = 0, 
     jobKey,
     leaseToken,
     progress: progress && { done, total: of, message },
-    lines: lines.map(({ level, message }) => ({ level: LEVELS[level] ?? 'info', message })),
+    lines: lines.map(({ level, message, ageMs }) => ({ level: LEVELS[level] ?? 'info', message, age: ageMs })),
     droppedLines: Math.min(droppedLines, 2 ** 32 - 1),
     offset,
   };

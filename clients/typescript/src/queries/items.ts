@@ -200,7 +200,7 @@ export interface JobLogLine {
   readonly attempt: number;
   readonly level: 'INFO' | 'WARN' | 'ERROR';
   readonly message: string;
-  /** When the broker got it. */
+  /** When the handler wrote it, by the clock of the broker. */
   readonly time: string;
   readonly processInstanceKey: ProcessInstanceKey;
 }

@@ -34,14 +34,14 @@ async function started() {
   return { cluster, writer, found, take, instanceKey: cluster.create() };
 }
 
-const linesOf = (...messages: readonly string[]) => messages.map((message) => ({ level: 'INFO', message }) as const);
+const linesOf = (...messages: readonly string[]) => messages.map((message) => ({ level: 'INFO', message, ageMs: 0 }) as const);
 
 test('the history has the latest progress, and the lines of each attempt that was the present one', async () => {
   const { cluster, found, take } = await started();
   const first = take();
   first.report({ hasProgress: true, done: 1, total: 4, message: 'reading', lines: linesOf('one') });
   cluster.pass(11);
-  first.report({ lines: [{ level: 'WARN', message: 'late' }] });
+  first.report({ lines: [{ level: 'WARN', message: 'late', ageMs: 0 }] });
   expect(await found('jobs')).toMatchObject([{ attempt: 2 }]);
   const second = take();
   expect(first.report({ lines: linesOf('stale') })).toMatchObject({ rejectionType: 'NOT_FOUND' });

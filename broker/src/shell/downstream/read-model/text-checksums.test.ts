@@ -47,7 +47,7 @@ async function openHistory() {
   await history.write([
     of('JOB', 'FAILED', 11, { errorMessage: TEXT, stackTrace: TEXT }),
     of('JOB', 'ERROR_THROWN', 12, { errorCode: TEXT }),
-    of('JOB_PROGRESS', 'REPORTED', 11, { lines: ['a', TEXT].map((message) => ({ level: 'INFO', message })) }),
+    of('JOB_PROGRESS', 'REPORTED', 11, { lines: ['a', TEXT].map((message) => ({ level: 'INFO', message, ageMs: 0 })) }),
     of('JOURNAL_ENTRY', 'SETTLED', 13, { jobKey: 11, kind: 'WAIT', order: 1, value: JSON_TEXT, failureMessage: TEXT }),
   ]);
   const readAll = async (): Promise<void> => {

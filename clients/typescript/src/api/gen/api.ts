@@ -2942,12 +2942,17 @@ export declare namespace Api {
     readonly message?: string | undefined;
   }
 
-  /** A line of a job's log. Its time is that at which the broker gets it. */
+  /** A line of a job's log. */
   export interface LogLine {
     /** How serious it is. */
     readonly level?: LogLevel | undefined;
     /** Text for people. Cut after 1,000 characters. */
     readonly message?: string | undefined;
+    /**
+     * How long before this call the line was written. The broker subtracts it from its own time, so the
+     * clocks need not agree. Default: 0.
+     */
+    readonly age?: Duration | undefined;
   }
 
   /** What a handler has said since the last call. */
@@ -4281,7 +4286,7 @@ export declare namespace Api {
     readonly level: LogLevel;
     /** Text for people. */
     readonly message: string;
-    /** When the broker got it. */
+    /** When the handler wrote it, by the clock of the broker. */
     readonly time: Date;
     /** Its process instance or run. */
     readonly processInstanceKey: Key<'processInstance'>;

@@ -810,6 +810,7 @@ const JobProgress: MessageShape = {
 const LogLine: MessageShape = {
   level: { value: LogLevel },
   message: { value: VALUES.string },
+  age: { value: VALUES.duration, wireName: 'ageMs', hasPresence: true },
 };
 const ReportProgressRequest: MessageShape = {
   jobKey: { value: VALUES.key, isRequired: true },

@@ -92,14 +92,14 @@ export const attemptOperations: readonly Operation[] = [
     body: object({
       jobLeaseToken: text,
       progress: optional(object({ done: int64, of: optional(int64), message: someText })),
-      lines: optional(list(object({ level: optional(word(LOG_LEVELS)), message: text }))),
+      lines: optional(list(object({ level: optional(word(LOG_LEVELS)), message: text, ageMs: someMs }))),
       offset: optional(count),
     }),
     request: ({ jobLeaseToken: leaseToken, progress, lines = [], offset }, { jobKey = 0n }) => ({
       jobKey,
       leaseToken,
       progress: progress && { done: progress.done, total: progress.of ?? 0n, message: progress.message ?? '' },
-      lines: lines.map(({ level = 'INFO', message }) => ({ level: LogLevel[`LOG_LEVEL_${level}`], message })),
+      lines: lines.map(({ level = 'INFO', message, ageMs }) => ({ level: LogLevel[`LOG_LEVEL_${level}`], message, ageMs })),
       droppedLines: 0,
       offset,
     }),

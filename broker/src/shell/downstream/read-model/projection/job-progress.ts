@@ -37,8 +37,16 @@ export const jobProgress: Projection<'JOB_PROGRESS'> = {
     const counts = [key, lines.length, value.droppedLines, timestampMs];
     const progress = [value.done, value.total === 0 ? null : value.total, textOrNull(value.message)];
     tables.add(value.hasProgress ? change(COUNT_WITH_PROGRESS, [...counts, ...progress]) : change(COUNT_LINES, counts));
-    for (const { level, message } of lines) {
-      const row = [processInstanceKey, processDefinitionKey, key, attempt, LOG_LEVELS.indexOf(level), message, timestampMs];
+    for (const { level, message, ageMs } of lines) {
+      const row = [
+        processInstanceKey,
+        processDefinitionKey,
+        key,
+        attempt,
+        LOG_LEVELS.indexOf(level),
+        message,
+        Math.max(0, timestampMs - ageMs),
+      ];
       // An upgrade in this transaction may add the column.
       tables.addFor(() => [
         tables.variables.hasChecksums ? change(ADD_CHECKED_LINE, [...row, textChecksum(message)]) : change(ADD_LINE, row),

@@ -1,7 +1,7 @@
 /** The command of millrace.v1.Progress. It cuts what is too long: a refusal would lose all of a report. */
 
 import { withoutCredentials } from '@millrace/proto/redaction';
-import { LogLevel, ReportProgressRequest, ReportProgressResponse } from '@millrace/proto/v1/progress';
+import { LogLevel, type LogLine, ReportProgressRequest, ReportProgressResponse } from '@millrace/proto/v1/progress';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobProgress, NUMBERED_LINES_LEVEL } from '../../../../core/protocol/values/job-progress.ts';
@@ -26,7 +26,7 @@ export const reportProgress: CommandRpc<ReportProgressRequest, ReportProgressRes
     const [done, total] = [Number(progress?.done ?? 0), Number(progress?.total ?? 0)];
     if (![done, total].every((count) => Number.isSafeInteger(count) && count >= 0))
       return refuse(status.INVALID_ARGUMENT, `the progress is ${progress?.done} of ${progress?.total}: send numbers from 0 to 2^53 - 1`);
-    const kept = lines.slice(-LINES_MAX).map(({ level, message }) => ({ level: levelOf(level), message: keptText(message) }));
+    const kept = lines.slice(-LINES_MAX).map(keptLine);
     const value = jobProgress.codec.complete({
       leaseToken,
       hasProgress: progress !== undefined,
@@ -41,6 +41,10 @@ export const reportProgress: CommandRpc<ReportProgressRequest, ReportProgressRes
   },
   respond: () => ({}),
 };
+
+function keptLine({ level, message, ageMs = 0n }: LogLine) {
+  return { level: levelOf(level), message: keptText(message), ageMs: Math.min(Math.max(0, Number(ageMs)), Number.MAX_SAFE_INTEGER) };
+}
 
 function levelOf(level: LogLevel): 'INFO' | 'WARN' | 'ERROR' {
   if (level === LogLevel.LOG_LEVEL_ERROR) return 'ERROR';

@@ -190,7 +190,7 @@ test('an outcome does not overtake the reports of its job when they fill several
     key: -1,
     value: valueTypes.PARTITION.codec.complete({ level: LEVELS.max }),
   });
-  const lines = Array.from({ length: 100 }, () => ({ level: 'INFO', message: 'x'.repeat(1_000) }) as const);
+  const lines = Array.from({ length: 100 }, () => ({ level: 'INFO', message: 'x'.repeat(1_000), ageMs: 0 }) as const);
   const value = valueTypes.JOB_PROGRESS.codec.complete({ leaseToken: 't', lines });
   const reports = Array.from({ length: 30 }, (_, key) => loop.submit({ valueType: 'JOB_PROGRESS', intent: 'REPORT', key, value }));
   const outcome = loop.submit({ valueType: 'JOB', intent: 'COMPLETE', key: 29, value: valueTypes.JOB.codec.initial }, { exempt: true });
