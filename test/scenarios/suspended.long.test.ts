@@ -4,7 +4,7 @@
  * and `SEEDS=N` so many random models.
  */
 import { expect, test } from 'vitest';
-import { heldCommandCommands } from '../../broker/src/core/engine/commands/held-command.ts';
+import { heldCommandCommands } from '../../broker/src/core/engine/commands/deferred-command.ts';
 import { Engine } from '../../broker/src/core/engine/engine.ts';
 import type { Processing } from '../../broker/src/core/engine/processing/processing.ts';
 import type { Step } from '../../broker/src/core/engine/processing/step.ts';

@@ -3,7 +3,7 @@ import '@millrace/broker/in-process';
 import type { EnqueueOptions } from '@millrace/client';
 import { createTestBroker } from '@millrace/worker/testing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { searchTextsOfOthers } from '../../../broker/src/core/engine/fleet/held-texts.ts';
+import { searchTextsOfOthers } from '../../../broker/src/core/engine/fleet/foreign-routing-keys.ts';
 import { answeredRun, LASTING_REQUESTS } from '../../../broker/src/core/engine/runs/lasting-requests.ts';
 import { ROUTING_SETTLE_MS } from '../../../broker/src/core/engine/state/routing.ts';
 import { type Delivery, EngineCluster } from '../../../broker/src/core/engine/testing/engine-cluster.suite.ts';

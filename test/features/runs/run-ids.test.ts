@@ -1,9 +1,9 @@
 /** The table of run ids, and the migration of the messages in which old releases have held ids. */
 import { describe, expect, test } from 'vitest';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
-import { searchTextsOfOthers } from '../../../broker/src/core/engine/fleet/held-texts.ts';
-import { MIGRATED_AT_ONCE_MAX } from '../../../broker/src/core/engine/runs/holds.ts';
+import { searchTextsOfOthers } from '../../../broker/src/core/engine/fleet/foreign-routing-keys.ts';
 import { answeredRun } from '../../../broker/src/core/engine/runs/lasting-requests.ts';
+import { MIGRATED_AT_ONCE_MAX } from '../../../broker/src/core/engine/runs/reservations.ts';
 import { ROUTING_SETTLE_MS } from '../../../broker/src/core/engine/state/routing.ts';
 import { instanceRecords, rowRecords } from '../../../broker/src/core/engine/state/state-records.ts';
 import { EngineCluster } from '../../../broker/src/core/engine/testing/engine-cluster.suite.ts';

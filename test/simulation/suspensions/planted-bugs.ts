@@ -1,7 +1,7 @@
 /** Faults of suspensions that the simulation must find. */
 
+import { isQueueFull } from '../../../broker/src/core/engine/bpmn/suspension/deferral.ts';
 import { fullQueueCommands } from '../../../broker/src/core/engine/bpmn/suspension/full-queues.ts';
-import { isQueueFull } from '../../../broker/src/core/engine/bpmn/suspension/holding.ts';
 import { heldCommandEvents } from '../../../broker/src/core/engine/state/appliers/suspension.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import { instanceSuspensionId, Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';

@@ -5,7 +5,7 @@
  */
 
 import * as gateway from '@millrace/proto/gateway';
-import { HELD_EVENTS_MAX } from '../../../broker/src/core/engine/bpmn/suspension/holding.ts';
+import { HELD_EVENTS_MAX } from '../../../broker/src/core/engine/bpmn/suspension/deferral.ts';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
 import { Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';

@@ -6,6 +6,7 @@ import { testConditions } from './bpmn/lifecycle/conditions.ts';
 import { gate } from './bpmn/suspension/gate.ts';
 import { processorOf } from './commands/index.ts';
 import { answerStays } from './commands/journal-stay.ts';
+import { raiseOldPartition } from './commands/raise-old-data.ts';
 import { postponeMoves } from './fleet/move/follow-ups.ts';
 import { callerObstacle } from './fleet/move/obstacles.ts';
 import { markedIfMoved } from './fleet/move/old-keys.ts';
@@ -26,7 +27,6 @@ import { applyEvent } from './state/appliers/index.ts';
 import { missingDueRows, missingRowsOf } from './state/paging.ts';
 import type { MissingRows } from './state/residency.ts';
 import { State } from './state/state.ts';
-import { raiseOldPartition } from './upgrade/raise-old-data.ts';
 
 /**
  * The engine of one partition: it turns commands into events and keeps the state that follows from

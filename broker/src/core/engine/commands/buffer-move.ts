@@ -11,7 +11,7 @@ import { isDraining, processesStartedBy } from '../routing/claims.ts';
 import { isEarly, timeToSend } from '../routing/early-messages.ts';
 import { dispatchMessage } from '../routing/fleet-deliveries.ts';
 import { decides } from '../routing/routing.ts';
-import { moveHold } from '../runs/holds.ts';
+import { moveHold } from '../runs/reservations.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { groupOf, type MessageRow } from '../state/messages.ts';
 

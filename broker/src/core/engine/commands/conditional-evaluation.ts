@@ -10,12 +10,12 @@ import { wireKey } from '../../protocol/key.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { startByEvent } from '../bpmn/lifecycle/start.ts';
+import { isConditionTrue } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { answerRepeat } from '../processing/answers.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { refuseEra } from '../routing/claims.ts';
 import { refuseCreate } from '../routing/membership.ts';
 import { redirectRequest } from '../routing/routing.ts';
-import { isConditionTrue } from '../routing/subscription-kinds.ts';
 
 /**
  * Most instances that one evaluation may start. They all begin in the same step, so more are

@@ -2,11 +2,11 @@
  * Processor of CONDITIONAL_SUBSCRIPTION TRIGGER: tests a condition after a variable has changed.
  */
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { isConditionTrue } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { canTrigger, triggerEvent } from '../bpmn/lifecycle/trigger.ts';
 import { contextOf } from '../processing/element-context.ts';
 import { scopeOf } from '../processing/expressions.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
-import { isConditionTrue } from '../routing/subscription-kinds.ts';
 
 export const conditionalSubscriptionCommands: Processors<'CONDITIONAL_SUBSCRIPTION'> = { TRIGGER: trigger };
 

@@ -5,7 +5,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
 import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
-import { collectPastSuspended, holdJob } from '../bpmn/suspension/holding.ts';
+import { collectPastSuspended, holdJob } from '../bpmn/suspension/deferral.ts';
 import { withInputs } from '../jobs/inputs-header.ts';
 import { fencedHeaders, headersLength, withJournal } from '../jobs/job-headers.ts';
 import { leasePrefix } from '../jobs/lease-tokens.ts';

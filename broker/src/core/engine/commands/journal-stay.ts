@@ -4,7 +4,7 @@
  */
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { suspensionOf } from '../bpmn/suspension/holding.ts';
+import { suspensionOf } from '../bpmn/suspension/deferral.ts';
 import type { Processing } from '../processing/processing.ts';
 
 /** Of one partition. */

@@ -23,7 +23,7 @@ import { clusterIdOf } from '../routing/membership.ts';
 import { isOfPairing } from '../routing/pairing.ts';
 import { takesHere } from '../routing/places.ts';
 import { decides, partitionOf } from '../routing/routing.ts';
-import { changeHold, receiveHold } from '../runs/holds.ts';
+import { changeHold, receiveHold } from '../runs/reservations.ts';
 import { bufferMoved, moveBuffer } from './buffer-move.ts';
 import { bufferMessage } from './message.ts';
 

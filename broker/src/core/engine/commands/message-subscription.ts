@@ -7,16 +7,16 @@ import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { firstCreating, migrateSubscription } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { expireTaken, offerBuffered, rejectOffer, sendOffer } from '../bpmn/messages/messages.ts';
 import { shareMessage } from '../bpmn/messages/shared-messages.ts';
-import { dropSubscription, isHeld, passToSuccessor, renewHeldOffer, reviewHeldOffer } from '../fleet/held-offers.ts';
 import { readdress } from '../fleet/move/subscriptions.ts';
+import { dropSubscription, isHeld, passToSuccessor, renewHeldOffer, reviewHeldOffer } from '../fleet/unresolved-offers.ts';
 import { answerCorrelation } from '../processing/answers.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
 import { withSentStart } from '../routing/early-messages.ts';
 import { isOfPairing, isPairingOver } from '../routing/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../routing/routing.ts';
-import { firstCreating, migrateSubscription } from '../routing/subscription-kinds.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 
 type Command = RecordOf<'MESSAGE_SUBSCRIPTION'>;

@@ -5,7 +5,7 @@ import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { maxFor, type SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { suspensionOf } from '../bpmn/suspension/holding.ts';
+import { suspensionOf } from '../bpmn/suspension/deferral.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../routing/distribution.ts';

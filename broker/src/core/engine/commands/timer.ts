@@ -2,12 +2,12 @@
 import { nextDueMs } from '../../model/time/timer-value.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { timerOf } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { canTrigger, triggerEvent } from '../bpmn/lifecycle/trigger.ts';
 import { spreadStart } from '../bpmn/messages/event-starts.ts';
 import { settleByTimer } from '../journal/journal.ts';
 import { contextOf } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
-import { timerOf } from '../routing/subscription-kinds.ts';
 
 export const timerCommands: Processors<'TIMER'> = { TRIGGER: triggerTimer, CANCEL: cancelTimer };
 

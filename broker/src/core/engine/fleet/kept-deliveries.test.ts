@@ -9,8 +9,8 @@ import { timeline } from '../../protocol/values/timeline.ts';
 import { REOPENING_UNREPORTED_MS } from '../routing/claims.ts';
 import { KEPT_SIGNALS_MAX } from '../routing/fleet-deliveries.ts';
 import { EngineFleet, type Network } from '../testing/engine-fleet.suite.ts';
-import { RESUBSCRIBE_MS_MAX } from './held-offers.ts';
 import { MessagesLeft } from './messages-left.ts';
+import { RESUBSCRIBE_MS_MAX } from './unresolved-offers.ts';
 
 const STREAM = 'message-boundary-non-interrupting';
 const waitFor = (id: string) => tag('bpmn:intermediateCatchEvent', { id }, referring('message', 'paid'));

@@ -12,8 +12,8 @@ import { mayPairAgain, pairingWith } from '../routing/pairing.ts';
 import { openMissingCopy } from '../routing/subscription-copies.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { UNANSWERED_COPYING_MAX } from '../state/linked-clusters.ts';
-import { dropSubscription, holdsOffer, outlivesPromotion, releaseSubscription } from './held-offers.ts';
 import { repeatReturns } from './move/returned-jobs.ts';
+import { dropSubscription, holdsOffer, outlivesPromotion, releaseSubscription } from './unresolved-offers.ts';
 
 type LinkedCluster = Value<'LINKED_CLUSTER'>;
 type Place = Pick<LinkedCluster, 'piece' | 'afterKey'>;

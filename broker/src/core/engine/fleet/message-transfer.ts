@@ -17,12 +17,12 @@ import type { Processing } from '../processing/processing.ts';
 import { repeatIgnored } from '../routing/fleet-deliveries.ts';
 import { isPairingOver } from '../routing/pairing.ts';
 import { askedBefore, completeRouting } from '../routing/routing.ts';
-import { writeHold } from '../runs/holds.ts';
+import { writeHold } from '../runs/reservations.ts';
 import { holdOfInstance, isOfOwnInstance, STRAY_HOLDS_LEVEL } from '../runs/stray-instances.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { type Place, STAGES } from '../state/message-transfers.ts';
-import { holdsOffer, isHeld } from './held-offers.ts';
+import { holdsOffer, isHeld } from './unresolved-offers.ts';
 
 /** Most rows of a slice, and the size of its variables after which no further row is added. */
 const SLICE_ROWS_MAX = 1_000;

@@ -5,7 +5,7 @@ import type { EngineConfig } from '../processing/processing.ts';
 import { lacksNewKeys, lacksSubscriptions } from '../routing/copy-progress.ts';
 import { clusterIdOf } from '../routing/membership.ts';
 import type { State } from '../state/state.ts';
-import { type HeldTextSearch, searchStrays, searchTextsOfOthers } from './held-texts.ts';
+import { type HeldTextSearch, searchStrays, searchTextsOfOthers } from './foreign-routing-keys.ts';
 
 /** A broker of an earlier release reports no findings about places. */
 export interface MessagesReport extends Partial<PlaceFindings> {

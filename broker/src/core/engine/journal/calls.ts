@@ -4,8 +4,8 @@
  */
 
 import type { ElementContext } from '../processing/element-context.ts';
+import { resultOf } from '../processing/instance-result.ts';
 import type { Processing } from '../processing/processing.ts';
-import { resultOf } from '../runs/result.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { Entry } from '../state/journals.ts';
 import { noteEndOfChild } from './ending-children.ts';

@@ -4,10 +4,10 @@
  */
 import type { Value } from '../../protocol/value-types.ts';
 import { LOST } from '../../protocol/values/journal.ts';
+import { sendSubscription } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { announceJob } from '../jobs/jobs.ts';
 import { instanceValue } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';
-import { sendSubscription } from '../routing/subscription-kinds.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
 import { requireAll } from '../state/table-rows.ts';
 import { noteCanceledChildren } from './ending-children.ts';

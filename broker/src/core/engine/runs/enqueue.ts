@@ -16,11 +16,11 @@ import { decides, redirectMessage, redirectRequest } from '../routing/routing.ts
 import { isInSequence } from '../state/creations.ts';
 import { continueJournal } from './continued-journal.ts';
 import { linkRun, refuseWhileFull } from './failed-runs.ts';
-import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
 import { enqueueOnce } from './lasting-requests.ts';
 import { openRunsWith } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
 import { referralOf } from './referrals.ts';
+import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './reserved-ids.ts';
 import { endRun } from './run-end.ts';
 import { admitId } from './sequence-ids.ts';
 import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './sequences.ts';

@@ -14,9 +14,9 @@ import { decides } from '../routing/routing.ts';
 import type { BusinessId } from '../state/creations.ts';
 import type { FailedRunRow, JobType } from '../state/failed-runs.ts';
 import { REQUEST_KEPT_MS } from '../state/requests.ts';
-import { creationWith, holderOf } from './held-ids.ts';
 import { openRun, viewOfRun } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
+import { creationWith, holderOf } from './reserved-ids.ts';
 
 /** What the failed runs of one partition may weigh. Past it, the oldest of format 0 are left to the history. */
 const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;

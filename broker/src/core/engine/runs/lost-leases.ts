@@ -6,9 +6,9 @@
 import { LOST_ITS_LEASE } from '../../protocol/legacy-texts.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
-import { keepsComingBack } from '../jobs/given-back.ts';
 import { announceJob, NO_RETRIES } from '../jobs/jobs.ts';
 import { tokenAfterAttempt } from '../jobs/lease-tokens.ts';
+import { keepsComingBack } from '../jobs/yielded-jobs.ts';
 import { needsUndo } from '../journal/marks.ts';
 import { contextOf, failure } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';

@@ -10,7 +10,7 @@ import { lastAttempt } from '../jobs/attempt-numbers.ts';
 import { newJob, offerNewJob } from '../jobs/jobs.ts';
 import { type Processing, STEP_BYTES_MAX } from '../processing/processing.ts';
 import type { JobRow } from '../state/jobs.ts';
-import { keepId } from './held-ids.ts';
+import { keepId } from './reserved-ids.ts';
 import { passTurn } from './sequences.ts';
 import { membersOf, planOf, type RunStart } from './start-job.ts';
 import { completedRunOf } from './whole-run.ts';

@@ -7,8 +7,8 @@ import type { Value } from '../../protocol/value-types.ts';
 import { LASTING_PART } from '../../protocol/values/lasting-request.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { BusinessId } from '../state/creations.ts';
-import { creationWith } from './held-ids.ts';
 import { remember } from './lasting-requests.ts';
+import { creationWith } from './reserved-ids.ts';
 
 type Request = BusinessId & { readonly requestId: string };
 

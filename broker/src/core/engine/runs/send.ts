@@ -15,9 +15,9 @@ import { decides } from '../routing/routing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { start, startHere } from './enqueue.ts';
 import { mayBeHeldByAnother, mayHaveRunsElsewhere, namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
-import { creationWith, holderOf } from './held-ids.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { hasStayed, refer } from './referrals.ts';
+import { creationWith, holderOf } from './reserved-ids.ts';
 import { hasReceived } from './restart.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './sequences.ts';
 

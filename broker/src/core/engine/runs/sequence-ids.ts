@@ -6,8 +6,8 @@ import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import { refuseEra } from '../routing/claims.ts';
 import { redirectMessage } from '../routing/routing.ts';
-import { holderOf, idInSequence } from './held-ids.ts';
 import { hasStayed } from './referrals.ts';
+import { holderOf, idInSequence } from './reserved-ids.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 

@@ -5,9 +5,9 @@ import { offerJobAt } from '../jobs/jobs.ts';
 import type { Processing } from '../processing/processing.ts';
 import { decides } from '../routing/routing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
-import { creationWith, freeId } from './held-ids.ts';
 import { type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { frozenAmong } from './referrals.ts';
+import { creationWith, freeId } from './reserved-ids.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 

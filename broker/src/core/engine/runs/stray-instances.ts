@@ -8,8 +8,8 @@ import { scheduleText } from '../../protocol/values/schedule.ts';
 import type { Processing } from '../processing/processing.ts';
 import { decides } from '../routing/routing.ts';
 import type { BusinessId, CreationRow } from '../state/creations.ts';
-import { RUNNING_MS_MAX } from './held-ids.ts';
-import { sendToHold, sendToOwner } from './holds.ts';
+import { sendToHold, sendToOwner } from './reservations.ts';
+import { RUNNING_MS_MAX } from './reserved-ids.ts';
 
 /** From this feature level, a change of the routing sends these holds. */
 export const STRAY_HOLDS_LEVEL = 6;

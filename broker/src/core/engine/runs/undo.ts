@@ -15,8 +15,8 @@ import { contextOf, failure } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
-import { keepId } from './held-ids.ts';
 import { openRun } from './open-run.ts';
+import { keepId } from './reserved-ids.ts';
 import { failRun, terminateRun } from './run-end.ts';
 
 /** Without a type, the run was canceled. */

@@ -4,11 +4,11 @@
  */
 import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Holding } from '../../protocol/values/job-limit.ts';
+import { Schedule } from './due-dates.ts';
 import { type Bucket, NO_HOLDING, offeredPermits, returnAtMs } from './job-buckets.ts';
 import { type JobLimits, keyRevisionOf } from './job-limits.ts';
 import { byTurn, type Group, type LaneRow, Turns } from './job-turns.ts';
 import type { PartitionState } from './partition-state.ts';
-import { Schedule } from './schedule.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 

@@ -1,7 +1,7 @@
 /** The state of the lender: which partition has how many permits of each bucket, and which ones want more. */
 import type { Pool } from '../../protocol/values/job-limit.ts';
+import { Schedule } from './due-dates.ts';
 import type { JobLimits, Limit } from './job-limits.ts';
-import { Schedule } from './schedule.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 

@@ -7,7 +7,7 @@ import { documentOfVariables } from '../../../protocol/document.ts';
 import { returnToJob } from '../../journal/calls.ts';
 import { reportUnread } from '../../journal/mailbox.ts';
 import type { ElementContext } from '../../processing/element-context.ts';
-import { keepId } from '../../runs/held-ids.ts';
+import { keepId } from '../../runs/reserved-ids.ts';
 import { passTurn } from '../../runs/sequences.ts';
 import { releaseBusinessId } from '../../runs/stray-instances.ts';
 import { ALL_VARIABLES } from '../../state/creations.ts';

@@ -9,9 +9,9 @@ import type { Failure } from '../../processing/element-context.ts';
 import { scopeOf, stringOf } from '../../processing/expressions.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { isHome } from '../../routing/membership.ts';
-import { conditionOf, timerOf } from '../../routing/subscription-kinds.ts';
 import type { ProcessRow } from '../../state/definitions.ts';
 import { formerTimers, type StartTimer, startTimersOf } from './start-schedule.ts';
+import { conditionOf, timerOf } from './subscription-kinds.ts';
 
 /** Start events have no instance yet, so their expressions see no variables. */
 const NO_SCOPE = -1;

@@ -6,6 +6,7 @@ import type { ExecutableElement, Trigger } from '../../../model/executable.ts';
 import { isProblem } from '../../../protocol/problem.ts';
 import type { ElementContext, Failure } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
+import type { ElementBehavior } from '../elements/behavior.ts';
 import {
   conditionalSubscriptions,
   messageSubscriptions,
@@ -13,8 +14,7 @@ import {
   type SubscriptionKind,
   signalSubscriptions,
   timerSubscriptions,
-} from '../../routing/subscription-kinds.ts';
-import type { ElementBehavior } from '../elements/behavior.ts';
+} from './subscription-kinds.ts';
 
 const kinds: { readonly [K in Trigger['kind']]?: SubscriptionKind } = {
   timer: timerSubscriptions,

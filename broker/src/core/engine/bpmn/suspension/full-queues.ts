@@ -7,7 +7,7 @@ import { counterOfKey, wireKey } from '../../../protocol/key.ts';
 import { type Rejection, rejection } from '../../../protocol/record.ts';
 import { type Processing, type Processors, partitionIdOf } from '../../processing/processing.ts';
 import type { Awaited } from '../../state/full-queues.ts';
-import { HELD_EVENTS_MAX, isQueueFull } from './holding.ts';
+import { HELD_EVENTS_MAX, isQueueFull } from './deferral.ts';
 
 export const fullQueueCommands: Processors<'FULL_QUEUE'> = {
   NOTE(p, { value }) {

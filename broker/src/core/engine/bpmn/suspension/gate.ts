@@ -4,7 +4,7 @@ import { type AnyRecord, type RecordOf, type Rejection, rejection } from '../../
 import { contextOf } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { ElementInstanceRow } from '../../state/element-instances.ts';
-import { commandOf, endedBy, HELD_EVENTS_MAX, hold, holderOf, isQueueFull, suspensionOf } from './holding.ts';
+import { commandOf, endedBy, HELD_EVENTS_MAX, hold, holderOf, isQueueFull, suspensionOf } from './deferral.ts';
 
 /** Undefined: the command is processed as always. */
 type Verdict = 'held' | Rejection | undefined;

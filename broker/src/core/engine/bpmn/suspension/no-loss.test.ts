@@ -4,7 +4,7 @@ import { eventSubProcess, file, message, path, referring, serviceTask, tag } fro
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../../../protocol/record.ts';
 import { ControlledCluster } from '../../testing/suspension.suite.ts';
-import { HELD_EVENTS_MAX } from './holding.ts';
+import { HELD_EVENTS_MAX } from './deferral.ts';
 
 const beside = { isInterrupting: 'false' };
 /** The process ends with its job. Until then it handles messages and signals. */

@@ -6,8 +6,8 @@ import { formerOwnersOf, ownerOf } from '../../../protocol/text-owner.ts';
 import { type ScheduleValue, scheduleText } from '../../../protocol/values/schedule.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { clusterIdOf } from '../../routing/membership.ts';
+import { Schedule as DueDates } from '../../state/due-dates.ts';
 import { dueCommand } from '../../state/resending.ts';
-import { Schedule as DueDates } from '../../state/schedule.ts';
 
 type Place = Pick<Processing, 'state' | 'config'>;
 type Named = Pick<ScheduleValue, 'scheduleId'>;

@@ -1,7 +1,7 @@
 /** A state whose single rows are paged out answers like one that has them in memory. */
 import { expect, test, vi } from 'vitest';
 import { runningAmong, withinLimits } from '../../../../core/engine/fleet/business-ids.ts';
-import { searchTextsOfOthers } from '../../../../core/engine/fleet/held-texts.ts';
+import { searchTextsOfOthers } from '../../../../core/engine/fleet/foreign-routing-keys.ts';
 import { unconfirmedPartitions } from '../../../../core/engine/routing/subscription-copies.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';

@@ -3,22 +3,22 @@
  * BPMN 2.0.2 sections 10.5.4 and 10.5.5; ISO 8601 for dates, durations and cycles.
  */
 
-import type { Scope } from '../../feel/expression.ts';
-import { epochSecondsOf, NANOS_PER_SECOND } from '../../feel/temporal.ts';
-import type { FeelValue } from '../../feel/value.ts';
-import type { ExecutableElement } from '../../model/executable.ts';
-import { instantOf } from '../../model/time/date-time.ts';
-import { boundedPeriod, type Period } from '../../model/time/period.ts';
-import { firstDueMs, parseTimerCycle, parseTimerDate, parseTimerDuration, type TimerValue } from '../../model/time/timer-value.ts';
-import { counterOfKey, wireKey } from '../../protocol/key.ts';
-import { isProblem } from '../../protocol/problem.ts';
-import type { Value } from '../../protocol/value-types.ts';
-import { type ElementContext, type Failure, failure } from '../processing/element-context.ts';
-import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType } from '../processing/expressions.ts';
-import type { Processing } from '../processing/processing.ts';
-import { startOf, startToSend } from './early-messages.ts';
-import { decides, hasLeftRouting, partitionOf } from './routing.ts';
-import { openCopies } from './subscription-copies.ts';
+import type { Scope } from '../../../feel/expression.ts';
+import { epochSecondsOf, NANOS_PER_SECOND } from '../../../feel/temporal.ts';
+import type { FeelValue } from '../../../feel/value.ts';
+import type { ExecutableElement } from '../../../model/executable.ts';
+import { instantOf } from '../../../model/time/date-time.ts';
+import { boundedPeriod, type Period } from '../../../model/time/period.ts';
+import { firstDueMs, parseTimerCycle, parseTimerDate, parseTimerDuration, type TimerValue } from '../../../model/time/timer-value.ts';
+import { counterOfKey, wireKey } from '../../../protocol/key.ts';
+import { isProblem } from '../../../protocol/problem.ts';
+import type { Value } from '../../../protocol/value-types.ts';
+import { type ElementContext, type Failure, failure } from '../../processing/element-context.ts';
+import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType } from '../../processing/expressions.ts';
+import type { Processing } from '../../processing/processing.ts';
+import { startOf, startToSend } from '../../routing/early-messages.ts';
+import { decides, hasLeftRouting, partitionOf } from '../../routing/routing.ts';
+import { openCopies } from '../../routing/subscription-copies.ts';
 
 /** Opens a subscription whose expressions are evaluated. */
 export type Opening = () => void;

@@ -4,7 +4,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
 import { canTrigger, triggerEvent } from '../bpmn/lifecycle/trigger.ts';
 import { publishFromElement } from '../bpmn/messages/messages.ts';
-import { suspensionOf } from '../bpmn/suspension/holding.ts';
+import { suspensionOf } from '../bpmn/suspension/deferral.ts';
 import { announceJob } from '../jobs/jobs.ts';
 import { contextOf } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';

@@ -10,8 +10,8 @@ import { ownsText } from '../routing/claims.ts';
 import { decides } from '../routing/routing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { notesRequest, REQUEST_KEPT_MS } from '../state/requests.ts';
-import { changeHold, handBack, moveHold, precedes, sendToHold, sendToOwner, writeHold } from './holds.ts';
 import { isUndoing, openRun } from './open-run.ts';
+import { changeHold, handBack, moveHold, precedes, sendToHold, sendToOwner, writeHold } from './reservations.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
