@@ -6,7 +6,8 @@
 const core = '^broker/src/core/';
 const shell = '^broker/src/shell/';
 const summaries = '^broker/src/summaries/';
-const elements = `${core}engine/bpmn/elements/`;
+const engine = `${core}engine/`;
+const elements = `${engine}bpmn/elements/`;
 
 /** One border: modules below `from` (but not `except`) must not import modules below `to` (but not `unless`). */
 function border(name, comment, [from, except], [to, unless]) {
@@ -90,6 +91,22 @@ const layerBorders = Object.entries(layers).map(([name, allowed], index) => {
   );
 });
 
+/**
+ * The rule for a folder whose parts are listed from the bottom: each imports only itself and earlier ones, also for types.
+ * A part is a folder or a file. A file that belongs to no part may import nothing, so a new part must be listed.
+ */
+function layered(name, root, parts) {
+  const filesIn = (some) => `${root}(${some.join('|')})(/|$)`;
+  const rule = `${name}-imports-lower-layers-only`;
+  const order = `the order is ${parts.join(' < ')}`;
+  return [
+    ...parts.map((part, index) => border(rule, order, [filesIn([part])], [root, filesIn(parts.slice(0, index + 1))])),
+    border(rule, `${order}; list a new folder there`, [root, filesIn(parts)], ['.']),
+  ];
+}
+
+const engineLayers = ['upgrade', 'state', 'processing', 'routing', 'jobs', 'journal', 'bpmn', 'runs', 'fleet', 'commands', 'engine.ts'];
+
 /** One package that only some folders may use. */
 function only(packageName, folders) {
   return border(
@@ -106,7 +123,7 @@ export default {
       name: 'no-cycles',
       comment: 'value imports in a circle; types may refer to each other, and lifecycle/ and elements/ call each other',
       severity: 'error',
-      from: { pathNot: `${core}engine/(bpmn|jobs|journal|routing|runs)/` },
+      from: { pathNot: `${engine}bpmn/(lifecycle|elements)/` },
       to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
     },
     { name: 'resolvable', comment: 'an import that leads nowhere', severity: 'error', from: {}, to: { couldNotResolve: true } },
@@ -180,25 +197,14 @@ export default {
     border('model-stands-on-feel', 'models hold compiled expressions', [`${core}model/`], [core, `${core}(model|feel|protocol)/`]),
     border('raft-knows-only-bytes', '', [`${core}raft/`], [core, `${core}raft/`]),
     border('membership-knows-only-bytes', '', [`${core}membership/`], [core, `${core}membership/`]),
-    border('engine-knows-no-consensus', '', [`${core}engine/`], [`${core}(raft|membership)/`]),
+    border('engine-knows-no-consensus', '', [engine], [`${core}(raft|membership)/`]),
     border(
       'elements-never-import-elements',
       'what two elements share belongs to the lifecycle, or to throw-event.ts for those that throw',
       [`${elements}(?!index\\.ts|behavior\\.ts)([^/.]+)`],
       [elements, `${elements}(behavior\\.ts|throw-event\\.ts|$1[/.])`],
     ),
-    border(
-      'events-never-import-commands',
-      'appliers cannot refuse, so they see nothing that does',
-      [`${core}engine/state/appliers/`],
-      [`${core}engine/(commands|bpmn|processing)`],
-    ),
-    border(
-      'state-is-below-everything',
-      'projections do not know who reads them',
-      [`${core}engine/state/`],
-      [`${core}engine/(commands|bpmn|processing|engine)`],
-    ),
+    ...layered('engine', engine, engineLayers),
 
     border('shell-knows-no-root', 'app/ and cli/ compose the shell; nothing imports back up', [shell], ['^broker/src/(app/|cli/|[^/]+$)']),
     border('app-knows-no-cli', 'a broker also runs inside other programs', ['^broker/src/app/'], ['^broker/src/cli/']),

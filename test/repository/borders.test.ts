@@ -14,6 +14,7 @@ vi.setConfig({ testTimeout: 120_000 });
 /** Border, the file that breaks it, and what that file imports. */
 const faults: readonly (readonly [border: string, path: string, target: string])[] = [
   ['no-cycles', 'workers/src/one.ts', './two.ts'],
+  ['no-cycles', 'broker/src/core/engine/journal/one.ts', './two.ts'],
   ['proto-stands-alone', 'proto/src/a.ts', '../../broker/src/index.ts'],
   ['client-imports-proto-only', 'clients/typescript/src/a.ts', '../../../workers/src/index.ts'],
   ['worker-imports-client-only', 'workers/src/a.ts', '../../proto/src/index.ts'],
@@ -30,8 +31,7 @@ const faults: readonly (readonly [border: string, path: string, target: string])
   ['feel-stands-on-protocol', 'broker/src/core/feel/a.ts', '../engine/state/jobs.ts'],
   ['raft-knows-only-bytes', 'broker/src/core/raft/a.ts', '../protocol/record.ts'],
   ['elements-never-import-elements', 'broker/src/core/engine/bpmn/elements/a.ts', './end-event.ts'],
-  ['events-never-import-commands', 'broker/src/core/engine/state/appliers/a.ts', '../commands/job.ts'],
-  ['state-is-below-everything', 'broker/src/core/engine/state/a.ts', '../commands/job.ts'],
+  ['engine-imports-lower-layers-only', 'broker/src/core/engine/unnamed/a.ts', '../state/target.ts'],
   ['shell-knows-no-root', 'broker/src/shell/api/a.ts', '../../app/broker.ts'],
   ['shell-knows-no-root', 'broker/src/shell/api/b.ts', '../../cli/program.ts'],
   ['shell-knows-no-root', 'broker/src/shell/api/c.ts', '../../index.ts'],
@@ -86,13 +86,34 @@ const layerFaults = [...layers.flatMap((from, at) => layers.slice(at + 1).map((t
   },
 );
 
+/** A file in each part of the folders whose parts have one order, from the bottom. */
+const orders = {
+  engine: [
+    ...'upgrade state processing routing jobs journal bpmn runs fleet commands'.split(' ').map((part) => `${part}/target.ts`),
+    'engine.ts',
+  ].map((file) => `broker/src/core/engine/${file}`),
+};
+
+/** The imports of each part by each other one. */
+const orderImports = Object.entries(orders).flatMap(([name, files]) =>
+  files.slice(0, -1).flatMap((from, at) =>
+    files.map((to, toAt) => {
+      const path = `${dirname(from)}/to-${toAt}.ts`;
+      return { isUp: toAt > at, fault: [`${name}-imports-lower-layers-only`, path, `./${relative(dirname(path), to)}`] as const };
+    }),
+  ),
+);
+const orderFaults = orderImports.filter(({ isUp }) => isUp).map(({ fault }) => fault);
+
 const innocent = [
+  ...Object.values(orders).flat(),
   ...layers.map((layer) => fileIn(layer, 'target')),
   'proto/src/index.ts',
   'broker/src/index.ts',
   'clients/typescript/src/index.ts',
   'workers/src/index.ts',
   'workers/src/one.ts',
+  'broker/src/core/engine/journal/one.ts',
   'broker/src/app/broker.ts',
   'broker/src/cli/program.ts',
   'packages/agent/src/index.ts',
@@ -100,7 +121,6 @@ const innocent = [
   'packages/http-tasks/src/index.ts',
   'broker/src/core/protocol/record.ts',
   'broker/src/core/engine/state/jobs.ts',
-  'broker/src/core/engine/commands/job.ts',
   'broker/src/core/engine/bpmn/elements/end-event.ts',
 ];
 
@@ -141,7 +161,8 @@ beforeAll(() => {
     'packages/page/src/api.ts',
     "import type { Nothing } from '../../../broker/src/shell/platform/target.ts';\nexport type Used = Nothing;\n",
   );
-  put('workers/src/two.ts', "export * from './one.ts';\n");
+  for (const circle of ['workers/src', 'broker/src/core/engine/journal']) put(`${circle}/two.ts`, "export * from './one.ts';\n");
+  for (const { isUp, fault } of orderImports) if (!isUp) put(fault[1], `export * from '${fault[2]}';\n`);
 });
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -150,9 +171,11 @@ describe('the import borders', () => {
   it('let an innocent house pass, and name every fault of a guilty one', () => {
     expect(judge()).toEqual([]);
     for (const [, path, target] of faults) put(path, `export * from '${target}';\nexport type * from '${target}';\n`);
-    for (const [, path, target] of layerFaults) put(path, `export type * from '${target}';\n`);
+    for (const [, path, target] of [...layerFaults, ...orderFaults]) put(path, `export type * from '${target}';\n`);
     const found = judge();
-    expect([...faults, ...layerFaults].map(([border, path]) => `${border} ${path}`).filter((fault) => !found.includes(fault))).toEqual([]);
+    expect(
+      [...faults, ...layerFaults, ...orderFaults].map(([border, path]) => `${border} ${path}`).filter((fault) => !found.includes(fault)),
+    ).toEqual([]);
   });
 
   it('fail when the gate sees no file', () => {

@@ -14,7 +14,7 @@ import { allScenarioFiles } from './expectation.ts';
 import { play, playOn } from './play.ts';
 
 const EVERY = process.env['ALL'] === undefined ? 3 : 1;
-/** On two partitions, an id has its instance where it belongs. `core/engine/move/` tests moves with ids. */
+/** On two partitions, an id has its instance where it belongs. `core/engine/fleet/move/` tests moves with ids. */
 const EXPECTED = ['MOVED', 'HOLDS_ID', 'AWAITED'];
 
 const scenarios = (await allScenarioFiles()).flatMap((file) => file.scenarios);

@@ -1,9 +1,9 @@
 /** Shortcuts in the protocol of moves that lose or double work. The simulation must find each. */
 
-import { sendSubscription } from '../../../broker/src/core/engine/bpmn/lifecycle/subscription-kinds.ts';
 import { instanceMoveCommands } from '../../../broker/src/core/engine/commands/instance-move.ts';
 import { jobCommands } from '../../../broker/src/core/engine/commands/job.ts';
 import { processMessageSubscriptionCommands } from '../../../broker/src/core/engine/commands/process-message-subscription.ts';
+import { sendSubscription } from '../../../broker/src/core/engine/routing/subscription-requests.ts';
 import type { PlantedMember } from '../planted-member.ts';
 import { around, withMethod } from './refuted-designs.ts';
 

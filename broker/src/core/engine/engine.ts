@@ -18,6 +18,7 @@ import { releaseObjects } from './processing/object-references.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing/processing.ts';
 import { Callers, type EngineAnswer, type Step } from './processing/step.ts';
 import { refuseForeignTenant } from './processing/target-tenant.ts';
+import { instanceEnd } from './runs/instance-end.ts';
 import { tellFollowers } from './runs/output/followers.ts';
 import { DueSchedules } from './runs/schedules/placement.ts';
 import { noteRunEvents } from './runs/schedules/run-events.ts';
@@ -70,7 +71,7 @@ export class Engine {
    */
   process(command: AnyRecord, isInherited = false): Step {
     this.#models.trim(this.#modelBytesMax);
-    const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
+    const p = this.#processingOf(command);
     this.state.undoLog.begin();
     try {
       const followUps = this.#run(p, isInherited);
@@ -100,7 +101,7 @@ export class Engine {
    */
   processUnwritten(command: AnyRecord): readonly EngineAnswer[] | undefined {
     if (this.state.partition.level < this.#levels.min) return undefined;
-    const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
+    const p = this.#processingOf(command);
     this.state.undoLog.begin();
     try {
       if (this.#processOne(p, command) === undefined) {
@@ -118,7 +119,7 @@ export class Engine {
   /** Answers a command that `isRead`. The state stays as it is, also in its stored form, and the step has no records. */
   read(command: AnyRecord): Step {
     this.#models.trim(this.#modelBytesMax);
-    const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
+    const p = this.#processingOf(command);
     this.state.undoLog.begin();
     try {
       this.#run(p, false);
@@ -220,6 +221,10 @@ export class Engine {
     return ofSchedules === undefined ? first : Math.min(first ?? ofSchedules, ofSchedules);
   }
 
+  #processingOf(command: AnyRecord): Processing {
+    return new Processing(this.state, this.#models, this.config, command, this.#callers, instanceEnd);
+  }
+
   /** Returns the commands that did not fit into the step. */
   #run(p: Processing, isInherited: boolean): readonly AnyCommand[] {
     raiseOldPartition(p, isInherited);
@@ -269,7 +274,7 @@ export class Engine {
   }
 
   #fail(command: AnyRecord, fault: unknown, isInherited: boolean): Step {
-    const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
+    const p = this.#processingOf(command);
     const message = fault instanceof Error ? fault.message : String(fault);
     const instance = instanceToBan(this.state, command);
     raiseOldPartition(p, isInherited);

@@ -9,7 +9,7 @@ import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { startByEvent } from '../bpmn/lifecycle/start.ts';
+import { startByEvent } from '../bpmn/lifecycle/new-instance.ts';
 import { isConditionTrue } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { answerRepeat } from '../processing/answers.ts';
 import type { Processing, Processors } from '../processing/processing.ts';

@@ -32,7 +32,8 @@ import { asCutOff, isPostponed, loseLease } from '../runs/lost-leases.ts';
 import { completePlainRun } from '../runs/plain-run.ts';
 import { exhaustJob } from '../runs/run-end.ts';
 import { passMailbox, unreadInput } from '../runs/send.ts';
-import { beginUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../runs/undo.ts';
+import { beginUndo, isInterrupted, UNDO_UNKNOWN } from '../runs/undo.ts';
+import { offerUndo } from '../runs/undo-end.ts';
 import { NO_CATCH_EVENT_FOUND } from '../state/appliers/job.ts';
 import type { JobRow, JobState } from '../state/jobs.ts';
 

@@ -4,7 +4,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { runTagProblem } from '../../protocol/tags.ts';
 import { keptEntry, type NewEntry } from '../../protocol/values/journal.ts';
-import { noneStartOf, startProcess } from '../bpmn/lifecycle/start.ts';
+import { noneStartOf, startProcess } from '../bpmn/lifecycle/new-instance.ts';
 import { openTimer } from '../bpmn/lifecycle/subscription-kinds.ts';
 import type { ElementContext } from '../processing/element-context.ts';
 import { sizeProblem } from '../processing/instance-limits.ts';

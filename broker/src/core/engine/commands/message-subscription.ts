@@ -7,7 +7,7 @@ import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { firstCreating, migrateSubscription } from '../bpmn/lifecycle/subscription-kinds.ts';
+import { migrateSubscription } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { expireTaken, offerBuffered, rejectOffer, sendOffer } from '../bpmn/messages/messages.ts';
 import { shareMessage } from '../bpmn/messages/shared-messages.ts';
 import { readdress } from '../fleet/move/subscriptions.ts';
@@ -17,6 +17,7 @@ import { type Processing, type Processors, partitionIdOf } from '../processing/p
 import { withSentStart } from '../routing/early-messages.ts';
 import { isOfPairing, isPairingOver } from '../routing/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../routing/routing.ts';
+import { firstCreating } from '../routing/subscription-requests.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 
 type Command = RecordOf<'MESSAGE_SUBSCRIPTION'>;

@@ -5,17 +5,19 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { answerOffer, sendSubscription } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { canTrigger } from '../bpmn/lifecycle/trigger.ts';
 import { isPreempted, isQueueFull, triggerOrHold } from '../bpmn/suspension/deferral.ts';
 import { reportFullQueue } from '../bpmn/suspension/full-queues.ts';
 import { withholdAnswer } from '../fleet/move/subscriptions.ts';
-import { overflowOf, settleEntry, settleIfPutOff } from '../journal/journal.ts';
+import { overflowOf } from '../journal/entries.ts';
+import { settleEntry } from '../journal/journal.ts';
+import { settleIfPutOff } from '../journal/time-outs.ts';
 import { liveWaitFor, passSubscriptions } from '../journal/waits.ts';
 import { contextOf, type ElementContext } from '../processing/element-context.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
 import { isOfPairing } from '../routing/pairing.ts';
 import { closeSiblings } from '../routing/subscription-copies.ts';
+import { answerOffer, sendSubscription } from '../routing/subscription-requests.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
 
 type Command = RecordOf<'PROCESS_MESSAGE_SUBSCRIPTION'>;

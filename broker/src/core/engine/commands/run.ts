@@ -31,7 +31,7 @@ import { endRun } from '../runs/run-end.ts';
 import { enqueueAndSend, failedRecipient, failingRecipient, recipientAmong, sendTo, sendToFailed } from '../runs/send.ts';
 import { advanceLine, frozenOfLine } from '../runs/sequences.ts';
 import { setInput } from '../runs/set-input.ts';
-import { endUndoneRun } from '../runs/undo.ts';
+import { endUndoneRun } from '../runs/undo-end.ts';
 import { answerCompleted, reportsOfOpen } from '../runs/whole-run.ts';
 import type { Entry } from '../state/journals.ts';
 

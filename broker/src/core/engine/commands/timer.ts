@@ -5,7 +5,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { timerOf } from '../bpmn/lifecycle/subscription-kinds.ts';
 import { canTrigger, triggerEvent } from '../bpmn/lifecycle/trigger.ts';
 import { spreadStart } from '../bpmn/messages/event-starts.ts';
-import { settleByTimer } from '../journal/journal.ts';
+import { settleByTimer } from '../journal/time-outs.ts';
 import { contextOf } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 

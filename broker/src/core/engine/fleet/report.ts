@@ -2,6 +2,7 @@
 
 import type { Value } from '../../protocol/value-types.ts';
 import { definitionKeys, definitionsDigest } from '../bpmn/deployment/stored-deployments.ts';
+import { startTimerKeys } from '../bpmn/lifecycle/start-schedule.ts';
 import type { EngineConfig } from '../processing/processing.ts';
 import { timelineOf } from '../routing/membership.ts';
 import { nameOfSchedule } from '../state/schedules.ts';
@@ -11,7 +12,6 @@ import { MessagesLeft, type MessagesReport } from './messages-left.ts';
 import { type Arrival, arrivalsOf, releasedMovesOf } from './move/released.ts';
 import { instanceCount } from './removal-report.ts';
 import { type StartEvent, startEventsOf } from './start-events.ts';
-import { startTimerKeys } from './succession.ts';
 
 /** So often does each proxy read the report of each cluster, in milliseconds. */
 export const REPORT_INTERVAL_MS = 1_000;

@@ -1,10 +1,9 @@
 /** What goes from one home to the next: the timer start events, and the version numbers that must not be used again. */
 import type { Value } from '../../protocol/value-types.ts';
 import { continueTimer, openTimer } from '../bpmn/lifecycle/process-definition.ts';
-import { formerTimers } from '../bpmn/lifecycle/start-schedule.ts';
+import { formerTimers, startTimerKeys } from '../bpmn/lifecycle/start-schedule.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
-import type { State } from '../state/state.ts';
 import { tenantNames } from '../state/tenant-names.ts';
 import { keptTimers, latestProcesses, timerEventsOf } from './schedule-copy.ts';
 
@@ -17,11 +16,6 @@ type Succession = Value<'FLEET'>['succession'];
 const MISSED_DATE_MS_MAX = 24 * 3_600_000;
 
 const idName = tenantNames();
-
-/** The keys of the open timer start events. */
-export function startTimerKeys({ definitions, timers }: State): readonly number[] {
-  return [...definitions.table.entries()].flatMap(([key]) => timers.ofProcess(key)).sort((left, right) => left - right);
-}
 
 /** Closes the timer start events of a cluster that stops being the home. Returns what the next one needs. */
 export function giveUpHome(p: Processing): Omit<Succession, 'firstKey'> {

@@ -1,4 +1,4 @@
-/** Jobs as elements create and cancel them. The commands of workers are in commands/job.ts. */
+/** Creates jobs, and offers them to workers. The commands of workers are in commands/job.ts. */
 
 import type { Scope } from '../../feel/expression.ts';
 import type { JobDefinition } from '../../model/executable.ts';
@@ -8,7 +8,6 @@ import { isProblem } from '../../protocol/problem.ts';
 import type { StoredBackoff } from '../../protocol/stored-backoff.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { JOB_ID_HEADER, job } from '../../protocol/values/job.ts';
-import { withdrawEntries } from '../journal/journal.ts';
 import { bindingText, boundVersion } from '../processing/bound-version.ts';
 import { type ElementContext, type Failure, failure } from '../processing/element-context.ts';
 import { integerOf, scopeOf, stringOf } from '../processing/expressions.ts';
@@ -145,18 +144,6 @@ export function revokeJob(p: Processing, key: number, { state, value: { type, wo
   const { moves } = p.state;
   const former = moves.cameLeased(key) ? { formerKeys: moves.formerKeysOfJob(key) } : undefined;
   p.effects.push({ kind: 'jobCanceled', key, type, worker, tenantId, ...former });
-}
-
-/** Cancels a job and resolves its incident. Does nothing if the job has already ended. */
-export function cancelJob(p: Processing, jobKey: number): void {
-  const job = p.state.jobs.get(jobKey);
-  if (job === undefined) return;
-  revokeJob(p, jobKey, job);
-  withdrawEntries(p, jobKey);
-  p.emit('JOB', 'CANCELED', jobKey, endedJob(p, jobKey, job.value));
-  const incidentKey = p.state.incidents.ofJob(jobKey);
-  const incident = incidentKey === undefined ? undefined : p.state.incidents.get(incidentKey);
-  if (incidentKey !== undefined && incident !== undefined) p.emit('INCIDENT', 'RESOLVED', incidentKey, incident.value);
 }
 
 /** Name of the header that lists linked files, as in Zeebe. */

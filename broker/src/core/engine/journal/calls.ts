@@ -9,8 +9,9 @@ import type { Processing } from '../processing/processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { Entry } from '../state/journals.ts';
 import { noteEndOfChild } from './ending-children.ts';
+import type { Settlement } from './entries.ts';
 import { settleChild } from './fan-out.ts';
-import { cancelCalled, type Settlement, settleEntry } from './journal.ts';
+import { cancelCalled, settleEntry } from './journal.ts';
 
 /** The entry that waits for an instance; undefined if no job has called it, or the job waits no more. */
 export function awaitingEntry(

@@ -3,7 +3,7 @@ import { splitValues } from '../../protocol/entry-values.ts';
 import { fanOutPlan } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
-import { entryOfJob, type Settlement } from './journal.ts';
+import { entryOfJob, type Settlement } from './entries.ts';
 
 /** Of all fan-outs of one job. */
 const OUTCOME_BYTES_MAX = 128 * 1024 * 1024;

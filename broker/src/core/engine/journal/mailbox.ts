@@ -4,7 +4,8 @@ import { LOST, RETRIED } from '../../protocol/values/journal.ts';
 import { runView, UNREAD_LEVEL } from '../../protocol/values/run.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
-import { entryOfJob, overflowOf, settleEntry } from './journal.ts';
+import { entryOfJob, overflowOf } from './entries.ts';
+import { settleEntry } from './journal.ts';
 
 /** Workers round the duration of a step, ms. */
 const ROUNDING_MS = 2;

@@ -7,7 +7,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
-import { entryOfJob } from './journal.ts';
+import { entryOfJob } from './entries.ts';
 
 type Named = Pick<Entry, 'name' | 'occurrence'>;
 

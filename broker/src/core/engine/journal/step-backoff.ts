@@ -2,7 +2,7 @@
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
-import { settleByTimer } from './journal.ts';
+import { settleByTimer } from './time-outs.ts';
 
 /** As many characters as the message of a failed job has. */
 const MESSAGE_LENGTH_MAX = 10_000;

@@ -49,6 +49,21 @@ export interface EngineConfig {
 }
 
 /**
+ * The calls that the BPMN lifecycle makes when a process instance ends. `runs/` implements them and stands above `bpmn/`, so the
+ * lifecycle cannot import them. `key` is that of the process instance, whose rows still exist.
+ */
+export interface InstanceEndHooks {
+  /** Just before ELEMENT_COMPLETED. */
+  completed(p: Processing, key: number): void;
+  /** Before the termination begins. Returns true if the instance must go on for now; it is then terminated later. */
+  defersTermination(p: Processing, key: number): boolean;
+  /** After ELEMENT_TERMINATING. `freesId`: the id of its run does not stay reserved. */
+  terminating(p: Processing, key: number, freesId: boolean): void;
+  /** Just before ELEMENT_TERMINATED. */
+  terminated(p: Processing, key: number): void;
+}
+
+/**
  * Bytes of events after which a step processes no further follow-ups. So a step stays small beside
  * a segment of the log. The last command may exceed this by the size of a message.
  */
@@ -111,6 +126,7 @@ export class Processing {
   readonly models: Models;
   readonly config: EngineConfig;
   readonly levels: FeatureLevels;
+  readonly instanceEnd: InstanceEndHooks;
   readonly records: AnyRecord[] = [];
   /** Estimated size of {@link records}: mostly the characters of their long texts. */
   emittedBytes = 0;
@@ -138,11 +154,12 @@ export class Processing {
   /** That of the current command. A follow-up has none. */
   #requestId = 0;
 
-  constructor(state: State, models: Models, config: EngineConfig, command: AnyRecord, callers: Callers) {
+  constructor(state: State, models: Models, config: EngineConfig, command: AnyRecord, callers: Callers, instanceEnd: InstanceEndHooks) {
     this.state = state;
     this.models = models;
     this.config = config;
     this.levels = config.levels ?? LEVELS;
+    this.instanceEnd = instanceEnd;
     this.command = command;
     this.awaited = callers.results;
     this.awaitedDistributions = callers.distributions;

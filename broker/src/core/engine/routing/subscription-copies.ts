@@ -7,12 +7,12 @@ import { entryOf } from '../../protocol/fleet-list.ts';
 import { getsSubscriptions } from '../../protocol/message-places.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { sendSubscription } from '../bpmn/lifecycle/subscription-kinds.ts';
 import type { Processing } from '../processing/processing.ts';
 import { UNANSWERED_MAX } from '../state/linked-clusters.ts';
 import { uncopiedRivals } from './copy-progress.ts';
 import { clusterIdOf } from './membership.ts';
 import { partitionIn } from './pairing.ts';
+import { sendSubscription } from './subscription-requests.ts';
 
 type Subscription = Value<'PROCESS_MESSAGE_SUBSCRIPTION'>;
 type LinkedCluster = Value<'LINKED_CLUSTER'>;

@@ -9,7 +9,7 @@ import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import { CUT_OFF, journalEntry, type keptEntry } from '../../protocol/values/journal.ts';
 import { awaitingEntry } from '../journal/calls.ts';
-import type { Settlement } from '../journal/journal.ts';
+import type { Settlement } from '../journal/entries.ts';
 import { addMark, dropMark, needsUndo } from '../journal/marks.ts';
 import { endStepCheckpoints } from '../journal/step-checkpoints.ts';
 import type { Processing } from '../processing/processing.ts';

@@ -1,4 +1,4 @@
-/** Writes, changes and moves holds, on this partition or through a delivery. `held-ids.ts` says when. */
+/** Writes, changes and moves holds, on this partition or through a delivery. `reserved-ids.ts` says when. */
 import { partitionOfKey } from '../../protocol/key.ts';
 import { deliveryOfHold } from '../../protocol/legacy-holds.ts';
 import { type Hold, idHold } from '../../protocol/values/run-id.ts';

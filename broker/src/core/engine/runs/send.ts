@@ -8,7 +8,7 @@ import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type FailedRun, keptFailedEntry } from '../../protocol/values/failed-run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
-import { entryOfJob, journalBytesMax } from '../journal/journal.ts';
+import { entryOfJob, journalBytesMax } from '../journal/entries.ts';
 import { deliverMessages, storeMessage } from '../journal/mailbox.ts';
 import type { Processing } from '../processing/processing.ts';
 import { decides } from '../routing/routing.ts';

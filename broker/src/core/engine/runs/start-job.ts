@@ -12,7 +12,7 @@ import {
   type RunOptions,
   runOptions,
 } from '../../protocol/values/job-options.ts';
-import { type NewInstance, processValue } from '../bpmn/lifecycle/start.ts';
+import { type NewInstance, processValue } from '../bpmn/lifecycle/new-instance.ts';
 import { createJob, type JobPlan } from '../jobs/jobs.ts';
 import { contextOf, type ElementContext, valueInScope } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';

@@ -7,7 +7,7 @@ interface Entry {
 }
 
 /** A derived index, the earliest first. Its order depends on names and dates alone. */
-export class Schedule {
+export class DueDates {
   readonly #entries = new Map<string, Entry>();
   readonly #isCurrent = (entry: Entry): boolean => this.#entries.get(entry.name) === entry;
   readonly #heap = new Heap<Entry>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.name < b.name), this.#isCurrent);

@@ -4,7 +4,7 @@
  */
 import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Holding } from '../../protocol/values/job-limit.ts';
-import { Schedule } from './due-dates.ts';
+import { DueDates } from './due-dates.ts';
 import { type Bucket, NO_HOLDING, offeredPermits, returnAtMs } from './job-buckets.ts';
 import { type JobLimits, keyRevisionOf } from './job-limits.ts';
 import { byTurn, type Group, type LaneRow, Turns } from './job-turns.ts';
@@ -68,7 +68,7 @@ export function laneOf(job: Job | undefined): string | undefined {
 export class JobLanes {
   readonly holdings: Table<string, Holding>;
   /** When free permits go back to the lender, by bucket. */
-  readonly returns = new Schedule();
+  readonly returns = new DueDates();
   /** Queues that offer more than before. Whoever tells the workers empties it. */
   readonly opened = new Set<Turns>();
   readonly #lanes: Table<string, LaneRow>;

@@ -1,6 +1,6 @@
 /** The state of the lender: which partition has how many permits of each bucket, and which ones want more. */
 import type { Pool } from '../../protocol/values/job-limit.ts';
-import { Schedule } from './due-dates.ts';
+import { DueDates } from './due-dates.ts';
 import type { JobLimits, Limit } from './job-limits.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -50,7 +50,7 @@ export function roundUp(ms: number, stepMs: number): number {
 export class PermitPools {
   readonly table: Table<string, Pool>;
   /** When there is something to lend, to recall or to remove. */
-  readonly schedule = new Schedule();
+  readonly schedule = new DueDates();
 
   constructor(undoLog: UndoLog, limits: JobLimits) {
     this.table = new Table('permit-pools', undoLog);

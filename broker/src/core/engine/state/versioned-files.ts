@@ -58,7 +58,7 @@ export class VersionIndex<R extends object> {
       const row = this.#table.get(key);
       if (row === undefined) continue;
       const name = this.#nameOf(row);
-      // A version can arrive again under a new key, see `upgrade/raise-old-data.ts`. That key counts.
+      // A version can arrive again under a new key, see `commands/raise-old-data.ts`. That key counts.
       if ((name.version - highest || key - bestKey) < 0 || !fits(name)) continue;
       best = row;
       bestKey = key;

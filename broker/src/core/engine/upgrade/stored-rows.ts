@@ -5,7 +5,6 @@
 import { type Field, list, shape } from '../../protocol/field.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import { outputHead, outputItem } from '../../protocol/values/run-output.ts';
-import type { TableName } from '../state/tables.ts';
 
 type Members = Readonly<Record<string, unknown>>;
 type Complete = (stored: Members) => Members;
@@ -69,7 +68,7 @@ function completeCreate(row: Members): Members {
 }
 
 /** A new table must say here what it keeps. Undefined: no value of a record, and its rows have got no member. */
-const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
+const COMPLETIONS = {
   'element-instances': (row) => (row['startedAt'] === undefined ? { ...row, startedAt: 0 } : row),
   'taken-flows': undefined,
   variables: undefined,
@@ -152,10 +151,10 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'start-schedule': keeping('FLEET'),
   'released-moves': undefined,
   schedules: keeping('SCHEDULE'),
-};
+} satisfies Readonly<Record<string, Complete | undefined>>;
 
 /** Returns a row of the store with all members that this release expects. Whoever reads stored rows calls it. */
-export function completeRow<R extends object>(table: TableName, stored: R): R {
-  const complete = COMPLETIONS[table];
+export function completeRow<R extends object>(table: keyof typeof COMPLETIONS, stored: R): R {
+  const complete: Complete | undefined = COMPLETIONS[table];
   return complete === undefined ? stored : (complete(stored as Members) as R);
 }

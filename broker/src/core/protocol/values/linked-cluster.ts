@@ -60,7 +60,7 @@ export const linkedCluster = valueType({
  * only ASKs whether the receiver is there, and sends it after the INVITE. Until then it can go elsewhere, and cannot count twice.
  *
  * A START is one instance of `processDefinitionKey`, a version of `onlyProcessId`, at the start event `name`. It asks in the same way,
- * and the receiver may DECLINE. Then START_ELSEWHERE follows. See `lifecycle/event-starts.ts`.
+ * and the receiver may DECLINE. Then START_ELSEWHERE follows. See `bpmn/messages/event-starts.ts`.
  *
  * MOVE_BUFFER: a draining cluster sends some of its buffered messages away. Each of them `isMoved`, and `processIds` have had it.
  * The first sender keeps its row `messageKey` until the acknowledgement.

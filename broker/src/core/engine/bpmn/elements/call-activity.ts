@@ -8,7 +8,7 @@ import { type ElementContext, type Failure, failure } from '../../processing/ele
 import { scopeOf, stringOf } from '../../processing/expressions.ts';
 import type { ProcessRow } from '../../state/definitions.ts';
 import { callProcess } from '../lifecycle/call.ts';
-import { BUSINESS_ID_MAX, noneStartOf } from '../lifecycle/start.ts';
+import { BUSINESS_ID_MAX, noneStartOf } from '../lifecycle/new-instance.ts';
 import type { ElementBehavior } from './behavior.ts';
 
 /** The definition to call. */

@@ -7,9 +7,6 @@ import { documentOfVariables } from '../../../protocol/document.ts';
 import { returnToJob } from '../../journal/calls.ts';
 import { reportUnread } from '../../journal/mailbox.ts';
 import type { ElementContext } from '../../processing/element-context.ts';
-import { keepId } from '../../runs/reserved-ids.ts';
-import { passTurn } from '../../runs/sequences.ts';
-import { releaseBusinessId } from '../../runs/stray-instances.ts';
 import { ALL_VARIABLES } from '../../state/creations.ts';
 import { returnToCaller } from '../lifecycle/call.ts';
 import { deleteCompensation } from '../lifecycle/compensation.ts';
@@ -32,9 +29,7 @@ export const process: ElementBehavior = {
   isDone: (context) => isEmpty(context.p, context.key),
   finishing(context) {
     answerResult(context);
-    keepId(context.p, context.key);
-    passTurn(context.p, context.key);
-    releaseBusinessId(context.p, context.key);
+    context.p.instanceEnd.completed(context.p, context.key);
     returnToJob(context);
     reportUnread(context.p, context.key);
   },
@@ -49,7 +44,7 @@ export const process: ElementBehavior = {
   },
   terminating({ p, key, freesId }) {
     p.awaited.delete(key);
-    keepId(p, key, freesId);
+    p.instanceEnd.terminating(p, key, freesId);
     reportUnread(p, key);
     return undefined;
   },

@@ -6,7 +6,7 @@ import type { ExecutableElement } from '../../../model/executable.ts';
 import { reachableElements } from '../../../model/reachability.ts';
 import { isProblem } from '../../../protocol/problem.ts';
 import { JOINING_GATEWAYS } from '../../../protocol/values/process-instance.ts';
-import { cancelJob, createJob, type JobPlan, planJob } from '../../jobs/jobs.ts';
+import { createJob, type JobPlan, planJob } from '../../jobs/jobs.ts';
 import { contextOf, type ElementContext, type Failure } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { setLocal, setVariable } from '../../processing/variables.ts';
@@ -14,7 +14,7 @@ import type { ElementInstanceRow } from '../../state/element-instances.ts';
 import { raiseIncident } from './incident.ts';
 import { continueScope } from './scope.ts';
 import { queueActivation } from './start.ts';
-import { terminateChildren, terminatePresentChildren } from './termination.ts';
+import { cancelJob, terminateChildren, terminatePresentChildren } from './termination.ts';
 
 /** End of the id of an inner instance. The id of the ad-hoc sub-process stands before it. */
 export const INNER_SUFFIX = '#innerInstance';

@@ -7,7 +7,7 @@ import { contextOf, type ElementContext, instanceValue } from '../../processing/
 import type { Processing } from '../../processing/processing.ts';
 import { inheritVariable, setVariable, visibleVariables } from '../../processing/variables.ts';
 import type { ProcessRow } from '../../state/definitions.ts';
-import { startProcess } from './start.ts';
+import { startProcess } from './new-instance.ts';
 
 /**
  * Queues the start of the called process. Its variables are written first. Without `businessId` the

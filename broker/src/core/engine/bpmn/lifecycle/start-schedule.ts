@@ -1,7 +1,8 @@
-/** Carries the progress of unchanged timer start events from one version of a process to the one that takes its place. */
+/** Finds the open timer start events, and carries the progress of unchanged ones from one version of a process to the next. */
 import type { ExecutableElement } from '../../../model/executable.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import type { Processing } from '../../processing/processing.ts';
+import type { State } from '../../state/state.ts';
 
 /** A timer start event of the version that is replaced. */
 export interface StartTimer {
@@ -45,4 +46,9 @@ function textOf(event: ExecutableElement): string {
 export function timerTextOf({ trigger }: ExecutableElement): string {
   if (trigger?.kind !== 'timer') return '';
   return trigger.value.kind === 'text' ? trigger.value.text : `=${trigger.value.expression.text}`;
+}
+
+/** The keys of the open timer start events. */
+export function startTimerKeys({ definitions, timers }: State): readonly number[] {
+  return [...definitions.table.entries()].flatMap(([key]) => timers.ofProcess(key)).sort((left, right) => left - right);
 }

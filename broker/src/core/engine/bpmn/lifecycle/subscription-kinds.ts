@@ -10,15 +10,15 @@ import type { ExecutableElement } from '../../../model/executable.ts';
 import { instantOf } from '../../../model/time/date-time.ts';
 import { boundedPeriod, type Period } from '../../../model/time/period.ts';
 import { firstDueMs, parseTimerCycle, parseTimerDate, parseTimerDuration, type TimerValue } from '../../../model/time/timer-value.ts';
-import { counterOfKey, wireKey } from '../../../protocol/key.ts';
 import { isProblem } from '../../../protocol/problem.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import { type ElementContext, type Failure, failure } from '../../processing/element-context.ts';
 import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType } from '../../processing/expressions.ts';
 import type { Processing } from '../../processing/processing.ts';
-import { startOf, startToSend } from '../../routing/early-messages.ts';
-import { decides, hasLeftRouting, partitionOf } from '../../routing/routing.ts';
+import { startOf } from '../../routing/early-messages.ts';
+import { decides, partitionOf } from '../../routing/routing.ts';
 import { openCopies } from '../../routing/subscription-copies.ts';
+import { type Subscription, sendSubscription } from '../../routing/subscription-requests.ts';
 
 /** Opens a subscription whose expressions are evaluated. */
 export type Opening = () => void;
@@ -91,8 +91,6 @@ function messageOpening(context: ElementContext, event: ExecutableElement, messa
   return () => subscribeToMessage(context, { messageName, correlationKey, interrupting: waitsOnce(event), elementId: event.id });
 }
 
-type Subscription = Value<'PROCESS_MESSAGE_SUBSCRIPTION'>;
-
 /** Opens a subscription of an element instance, here and in the other clusters of a fleet. */
 export function subscribeToMessage(
   { p, instance }: ElementContext,
@@ -135,88 +133,6 @@ export function migrateSubscription(p: Processing, key: number, value: Value<'PR
   if (isHere) return sendSubscription(p, 'MIGRATE', value);
   const next = p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING', key, { ...value, revision: value.revision + 1 });
   sendSubscription(p, 'CREATE', next.value);
-}
-
-/** Sends a request about a subscription to the partition that it has asked first. */
-export function sendSubscription(
-  p: Processing,
-  intent: 'CREATE' | 'DELETE' | 'MIGRATE',
-  value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
-): void {
-  const { subscriptionPartitionId: partitionId } = value;
-  if (value.pairing === 0 && hasLeftRouting(p, partitionId)) {
-    // As the removed partition would have passed it on.
-    const request = {
-      ...subscriptionRequest(p, value, firstCreating(p, partitionId)),
-      ...startToSend(p, value),
-      askedPartitionId: partitionId,
-    };
-    return p.send(partitionOf(p, value.correlationKey), 'MESSAGE_SUBSCRIPTION', intent, -1, request);
-  }
-  send(p, partitionId, intent, value, partitionId === p.config.partitionId ? -1 : firstCreating(p, partitionId));
-}
-
-/**
- * Answers the offer of a message. `offeredBy`: the partition that has the subscription. `subscription`: that of this
- * partition, unless it has ended.
- */
-export function answerOffer(
-  p: Processing,
-  intent: 'CORRELATE' | 'REJECT',
-  value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
-  offeredBy: number,
-  subscription?: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
-): void {
-  send(p, offeredBy, intent, value, subscription === undefined ? -1 : firstCreating(p, subscription.subscriptionPartitionId));
-}
-
-function send(
-  p: Processing,
-  partitionId: number,
-  intent: 'CREATE' | 'CORRELATE' | 'REJECT' | 'DELETE' | 'MIGRATE',
-  value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
-  firstUnacknowledged: number,
-): void {
-  const request = subscriptionRequest(p, value, firstUnacknowledged);
-  p.send(partitionId, 'MESSAGE_SUBSCRIPTION', intent, -1, intent === 'CREATE' ? { ...request, ...startToSend(p, value) } : request);
-}
-
-/** A subscription as the partition of the message sees it. */
-export function subscriptionRequest(
-  p: Processing,
-  value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
-  firstUnacknowledged: number,
-): Partial<Value<'MESSAGE_SUBSCRIPTION'>> {
-  const { messageName, correlationKey, interrupting, bpmnProcessId, tenantId, offer, revision, pairing } = value;
-  return {
-    subscriptionKey: wireKey(p.config.partition, value.subscriptionKey),
-    firstUnacknowledged,
-    offer,
-    revision,
-    pairing,
-    processInstanceKey: wireKey(p.config.partition, value.processInstanceKey),
-    elementInstanceKey: wireKey(p.config.partition, value.elementInstanceKey),
-    messageKey: counterOfKey(value.messageKey),
-    messageName,
-    correlationKey,
-    interrupting,
-    bpmnProcessId,
-    tenantId,
-    formerKey: value.formerKey,
-    formerElementKey: firstLostKey(p, value) ?? value.formerElementKey,
-  };
-}
-
-/** For another cluster, if a wait may repeat one of the lost seconds: its instance is older than the cut, and its element is newer. */
-function firstLostKey(p: Processing, { pairing, formerKey, processInstanceKey, elementInstanceKey }: Subscription): bigint | undefined {
-  const cutKey = p.state.timeline.losses?.cutKey ?? 0;
-  const mayRepeat = pairing > 0 && formerKey < 0n && processInstanceKey <= cutKey && cutKey < elementInstanceKey;
-  return mayRepeat ? wireKey(p.config.partition, cutKey + 1) : undefined;
-}
-
-/** The lowest key of a subscription that this partition may still ask another one to open. */
-export function firstCreating(p: Processing, partitionId: number): number {
-  return p.state.processMessageSubscriptions.firstCreating(partitionId) ?? p.state.partition.lastKey + 1;
 }
 
 export const timerSubscriptions: SubscriptionKind = {

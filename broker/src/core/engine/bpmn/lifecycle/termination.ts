@@ -5,13 +5,12 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
-import { cancelJob } from '../../jobs/jobs.ts';
+import { job } from '../../../protocol/values/job.ts';
+import { endedJob, revokeJob } from '../../jobs/jobs.ts';
 import { tellJobOfCancellation } from '../../journal/calls.ts';
+import { withdrawEntries } from '../../journal/journal.ts';
 import { contextOf, type ElementContext, instanceValue } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
-import { passTurn } from '../../runs/sequences.ts';
-import { releaseBusinessId } from '../../runs/stray-instances.ts';
-import { beginUndo } from '../../runs/undo.ts';
 import type { ElementInstanceRow } from '../../state/element-instances.ts';
 import { behaviorOf } from '../elements/index.ts';
 import { releaseLock } from '../messages/messages.ts';
@@ -46,7 +45,7 @@ function terminateByKey(p: Processing, key: number): boolean {
   const context = contextOf(p, key);
   if (context === undefined) return false;
   // Its caller has ended, or its schedule replaces it. CANCEL does not come this way.
-  if (context.instance.flowScopeKey < 0 && beginUndo(p, key)) return true;
+  if (context.instance.flowScopeKey < 0 && p.instanceEnd.defersTermination(p, key)) return true;
   if (context.instance.state !== 'TERMINATING') terminateElement(context);
   else if (p.state.elements.childCount(context.key) === 0 && context.instance.calledInstanceKey < 0 && context.instance.userTaskKey < 0)
     finishTermination(context);
@@ -154,8 +153,7 @@ export function finishTermination(context: ElementContext): void {
   const pending = pendingBoundary(context);
   if (context.instance.flowScopeKey < 0) {
     tellJobOfCancellation(context);
-    passTurn(p, context.key);
-    releaseBusinessId(p, context.key);
+    p.instanceEnd.terminated(p, context.key);
   }
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_TERMINATED', context.key, context.value);
   if (context.instance.flowScopeKey < 0) {
@@ -211,4 +209,16 @@ export function endsInstance({ p, instance, element }: ElementContext): boolean 
 export function endInstance({ p, instance }: ElementContext): void {
   const root = contextOf(p, instance.processInstanceKey);
   if (root !== undefined && root.instance.state !== 'TERMINATING') terminateElement(root);
+}
+
+/** Cancels a job and resolves its incident. Does nothing if the job has already ended. */
+export function cancelJob(p: Processing, jobKey: number): void {
+  const job = p.state.jobs.get(jobKey);
+  if (job === undefined) return;
+  revokeJob(p, jobKey, job);
+  withdrawEntries(p, jobKey);
+  p.emit('JOB', 'CANCELED', jobKey, endedJob(p, jobKey, job.value));
+  const incidentKey = p.state.incidents.ofJob(jobKey);
+  const incident = incidentKey === undefined ? undefined : p.state.incidents.get(incidentKey);
+  if (incidentKey !== undefined && incident !== undefined) p.emit('INCIDENT', 'RESOLVED', incidentKey, incident.value);
 }

@@ -3,13 +3,12 @@
  * or the element itself takes it.
  */
 import type { ExecutableElement } from '../../../model/executable.ts';
-import { cancelJob } from '../../jobs/jobs.ts';
 import { type ElementContext, valueInScope } from '../../processing/element-context.ts';
 import type { EventTriggerRow } from '../../state/triggers.ts';
 import { enterElement } from './activation.ts';
 import { isScopeOpen } from './scope.ts';
 import { closeSubscriptions } from './subscriptions.ts';
-import { terminateChildren } from './termination.ts';
+import { cancelJob, terminateChildren } from './termination.ts';
 
 /**
  * Whether an element instance can take a trigger of `event` now: it is active, and neither it nor

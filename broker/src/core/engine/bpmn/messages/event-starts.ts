@@ -12,7 +12,7 @@ import { clusterIdOf, refuseCreate } from '../../routing/membership.ts';
 import { pairingWith } from '../../routing/pairing.ts';
 import { hasPlaces } from '../../routing/places.ts';
 import type { ProcessRow } from '../../state/definitions.ts';
-import { startByEvent } from '../lifecycle/start.ts';
+import { startByEvent } from '../lifecycle/new-instance.ts';
 
 type Delivery = Value<'FLEET_DELIVERY'>;
 /** `name`: the id of the start event. */

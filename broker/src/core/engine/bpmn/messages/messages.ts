@@ -17,7 +17,7 @@ import { hasPlaces, nextPlaceOf } from '../../routing/places.ts';
 import { decides, partitionOf } from '../../routing/routing.ts';
 import type { MessageSubscriptionRow } from '../../state/message-subscriptions.ts';
 import { isSpentFor, type MessageRow, timeLeft } from '../../state/messages.ts';
-import { startByMessage } from '../lifecycle/start.ts';
+import { startByMessage } from '../lifecycle/new-instance.ts';
 import { isShared, shareMessage } from './shared-messages.ts';
 
 /**

@@ -7,7 +7,8 @@ import type { Rejection } from '../../../protocol/record.ts';
 import type { ElementContext } from '../../processing/element-context.ts';
 import { scopeOf, stringOf } from '../../processing/expressions.ts';
 import type { Processing } from '../../processing/processing.ts';
-import { messagesOf, migrateSubscription, sendSubscription, signalsOf } from '../lifecycle/subscription-kinds.ts';
+import { sendSubscription } from '../../routing/subscription-requests.ts';
+import { messagesOf, migrateSubscription, signalsOf } from '../lifecycle/subscription-kinds.ts';
 import { isInnerInstance, openAll } from '../lifecycle/subscriptions.ts';
 import { type MigrationPlan, refuseMigration } from './plan.ts';
 

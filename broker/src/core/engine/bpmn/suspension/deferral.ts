@@ -1,6 +1,6 @@
 /**
  * Holds what reaches a suspended instance. A suspension itself is one row, whatever it covers: jobs, timers and events
- * are set aside only when they would move the instance. `commands/held-command.ts` releases them in the same order.
+ * are set aside only when they would move the instance. `commands/deferred-command.ts` releases them in the same order.
  */
 import type { ExecutableElement } from '../../../model/executable.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';

@@ -8,12 +8,12 @@ import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import type { InstanceRows } from '../../../protocol/values/instance-rows.ts';
-import { firstCreating, sendSubscription, subscriptionRequest } from '../../bpmn/lifecycle/subscription-kinds.ts';
 import { type Processing, partitionIdOf } from '../../processing/processing.ts';
 import { clusterIdOf } from '../../routing/membership.ts';
 import { isPairingOver, pairingWith, partitionIn } from '../../routing/pairing.ts';
 import { decides, partitionOf } from '../../routing/routing.ts';
 import { openMissingCopy, unconfirmedPartitions } from '../../routing/subscription-copies.ts';
+import { firstCreating, sendSubscription, subscriptionRequest } from '../../routing/subscription-requests.ts';
 
 type Entry = InstanceRows['subscriptions'][number];
 

@@ -6,7 +6,7 @@ import { formerOwnersOf, ownerOf } from '../../../protocol/text-owner.ts';
 import { type ScheduleValue, scheduleText } from '../../../protocol/values/schedule.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { clusterIdOf } from '../../routing/membership.ts';
-import { Schedule as DueDates } from '../../state/due-dates.ts';
+import { DueDates } from '../../state/due-dates.ts';
 import { dueCommand } from '../../state/resending.ts';
 
 type Place = Pick<Processing, 'state' | 'config'>;

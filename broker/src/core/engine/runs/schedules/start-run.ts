@@ -4,7 +4,7 @@ import { isProblem } from '../../../protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../../protocol/record.ts';
 import { type ScheduleValue, scheduleText } from '../../../protocol/values/schedule.ts';
-import { noneStartOf, startProcess } from '../../bpmn/lifecycle/start.ts';
+import { noneStartOf, startProcess } from '../../bpmn/lifecycle/new-instance.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { setLocal } from '../../processing/variables.ts';
 import type { ProcessRow } from '../../state/definitions.ts';

@@ -1,8 +1,7 @@
 /** What callers see of schedules, and the processor of SCHEDULE_LIST. */
 import type { Value } from '../../../protocol/value-types.ts';
 import { isAllowed, type ScheduleScopes, type ScheduleValue, type ScheduleView, scheduleName } from '../../../protocol/values/schedule.ts';
-import { timerTextOf } from '../../bpmn/lifecycle/start-schedule.ts';
-import { startTimerKeys } from '../../fleet/succession.ts';
+import { startTimerKeys, timerTextOf } from '../../bpmn/lifecycle/start-schedule.ts';
 import type { Processing, Processors } from '../../processing/processing.ts';
 import { isFailing } from '../../state/schedule-index.ts';
 import type { State } from '../../state/state.ts';

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
-import { BUSINESS_ID_MAX } from '../../../../core/engine/bpmn/lifecycle/start.ts';
+import { BUSINESS_ID_MAX } from '../../../../core/engine/bpmn/lifecycle/new-instance.ts';
 import { answeredRun } from '../../../../core/engine/runs/lasting-requests.ts';
 import { CONFLICTS, INPUT_BYTES_MAX, SEQUENCE_LENGTH_MAX, TIME_MS_MAX, TIME_MS_MIN } from '../../../../core/protocol/gen/bounds.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX, scopeInSequence } from '../../../../core/protocol/job-definition.ts';

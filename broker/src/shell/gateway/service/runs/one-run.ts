@@ -1,7 +1,7 @@
 /** Gets, cancels and retries one run. The engine is asked first, then the history, and last the failed runs that the state keeps. */
 
 import * as wire from '@millrace/proto/v1/runs';
-import { BUSINESS_ID_MAX } from '../../../../core/engine/bpmn/lifecycle/start.ts';
+import { BUSINESS_ID_MAX } from '../../../../core/engine/bpmn/lifecycle/new-instance.ts';
 import { refuseRetry } from '../../../../core/engine/runs/retry-conditions.ts';
 import { jobProcessId, jobTypeProblem, namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { isBelowAllKeys } from '../../../../core/protocol/key.ts';

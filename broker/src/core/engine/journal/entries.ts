@@ -1,0 +1,35 @@
+/** What all entries of a journal share: the members that name their job, and the limit of their size. */
+import type { Value } from '../../protocol/value-types.ts';
+import { LOST } from '../../protocol/values/journal.ts';
+import type { Processing } from '../processing/processing.ts';
+import { type Entry, entryBytes } from '../state/journals.ts';
+
+/** A job brings its journal in base64, and its variables must fit into the message, too. */
+const JOURNAL_BYTES_MAX = 2 * 1024 * 1024;
+
+/** How an entry has ended. */
+export type Settlement = Partial<Pick<Entry, 'value' | 'isFailed' | 'failureType' | 'failureMessage' | 'failureCode'>>;
+
+/** The members that say whose a new entry is, and when it began. */
+export function entryOfJob(
+  p: Processing,
+  jobKey: number,
+  { processInstanceKey, elementInstanceKey, tenantId }: Value<'JOB'> | Entry,
+): Partial<Entry> {
+  return { jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
+}
+
+export function journalBytesMax(p: Processing): number {
+  return Math.min(JOURNAL_BYTES_MAX, Math.floor(p.config.messageBytesMax / 2));
+}
+
+/** Returns the failure that takes the place of a settlement for which the journal has no room; undefined if it has. */
+export function overflowOf(p: Processing, entry: Entry, settlement: Settlement): Settlement | undefined {
+  const more = entryBytes({ ...entry, ...settlement }) - entryBytes(entry);
+  const max = journalBytesMax(p);
+  const { bytes, keptChildBytes } = p.state.journals.of(entry.jobKey);
+  if (more === 0 || (settlement.failureType === LOST && entry.races.length > 0) || bytes - keptChildBytes + more <= max) return undefined;
+  const what = entry.kind === 'WAIT' ? 'message' : 'result';
+  const failureMessage = `Expected a journal of at most ${max} bytes, but it has no room for a ${what} of ${more} bytes. Keep large data outside of it.`;
+  return { isFailed: true, failureType: 'JournalFull', failureMessage };
+}
