@@ -3560,7 +3560,10 @@ export declare namespace Api {
     readonly name: string;
     /** An object. Default (empty): `{}`. */
     readonly data?: object | undefined;
-    /** Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch. */
+    /**
+     * Makes the call safe to repeat. A repeat with another name or other data is refused. Default: a
+     * random id for a call, and for each item of a batch.
+     */
     readonly requestId?: string | undefined;
     /**
      * Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
@@ -5706,8 +5709,8 @@ export declare namespace Api {
      */
     readonly after?: string | undefined;
     /**
-     * true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they
-     * do not come.
+     * true: runs that leave the states of the filter, are deleted, expire or get a new key come with
+     * `removed`. false, or absent on the wire: they do not come. Default: true.
      */
     readonly withRemovals?: boolean | undefined;
   }

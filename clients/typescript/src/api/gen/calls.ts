@@ -2084,7 +2084,7 @@ const FollowRunResponse: MessageShape = {
 const WatchRunsRequest: MessageShape = {
   filter: { message: RunFilter, hasPresence: true, isSentEmpty: true },
   after: { value: VALUES.string },
-  withRemovals: { value: VALUES.bool, hasPresence: true },
+  withRemovals: { value: VALUES.bool, defaultValue: true, hasPresence: true },
 };
 const RunChange: MessageShape = {
   cursor: { value: VALUES.string },
