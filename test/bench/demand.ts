@@ -13,9 +13,9 @@ import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/recor
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
 import { clusterOfKey } from '../../broker/src/shell/gateway/proxy/foreign/foreign-keys.ts';
 import { openJobFleet } from '../../broker/src/shell/gateway/proxy/jobs/job-fleet.suite.ts';
+import type { JobSource, JobSources } from '../../broker/src/shell/gateway/service/context/job-source.ts';
 import { CreditPool, type CreditPoolParts } from '../../broker/src/shell/gateway/service/jobs/credit-pool/credit-pool.ts';
 import { JobOrders } from '../../broker/src/shell/gateway/service/jobs/job-order.ts';
-import type { JobSource, JobSources } from '../../broker/src/shell/gateway/service/jobs/job-source.ts';
 import { SharedDemand, type SharedSubscription } from '../../broker/src/shell/gateway/service/jobs/shared-demand.ts';
 import { JobDispatch } from '../../broker/src/shell/partition/replica/jobs/job-dispatch.ts';
 import type { Answer } from '../../broker/src/shell/partition/replica/partition.ts';

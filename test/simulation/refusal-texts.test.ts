@@ -6,7 +6,7 @@ import type { Reason } from '../../broker/src/core/protocol/reasons.ts';
 import type * as Records from '../../broker/src/core/protocol/record.ts';
 import type * as GrpcErrors from '../../broker/src/shell/api/grpc/grpc-error.ts';
 import type * as ForwardMethod from '../../broker/src/shell/gateway/fleet/forward-method.ts';
-import type * as Refusals from '../../broker/src/shell/gateway/service/refusal.ts';
+import type * as Refusals from '../../broker/src/shell/gateway/service/requests/refusal.ts';
 import { runSeed as runBrokers } from './brokers/world.ts';
 import { MOVING } from './fleet/planted-bugs.ts';
 import { runSeed as runFleet } from './fleet/world.ts';
@@ -34,7 +34,7 @@ vi.mock('../../broker/src/core/protocol/record.ts', async (original) => {
   const module = await original<typeof Records>();
   return { ...module, rejection: garbling(module.rejection) };
 });
-vi.mock('../../broker/src/shell/gateway/service/refusal.ts', async (original) => {
+vi.mock('../../broker/src/shell/gateway/service/requests/refusal.ts', async (original) => {
   const module = await original<typeof Refusals>();
   const { refuse, rejected, recordOrRefusal } = module;
   return { ...module, refuse: garbling(refuse), rejected: garbling(rejected), recordOrRefusal: garbling(recordOrRefusal) };

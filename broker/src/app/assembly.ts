@@ -17,7 +17,7 @@ import type { OpenChannel } from '../shell/gateway/fleet/channel.ts';
 import type { FleetLink } from '../shell/gateway/link/fleet-link.ts';
 import type { ProxyContext, ProxyService } from '../shell/gateway/proxy/proxy-context.ts';
 import type { LocalClusterView } from '../shell/gateway/service/admin/local-cluster-view.ts';
-import type { ServiceContext } from '../shell/gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../shell/gateway/service/context/gateway-context.ts';
 import type { OpenPartition } from '../shell/partition/replica/open-options.ts';
 import type { ControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { HealthComponent } from '../shell/platform/health-component.ts';

@@ -9,7 +9,7 @@ import { resolveConfig } from '../app/config/config.ts';
 import { status } from '../core/protocol/status.ts';
 import { grpcError } from '../shell/api/grpc/grpc-error.ts';
 import { csvPage } from '../shell/api/rest/queries/csv.ts';
-import { refuse } from '../shell/gateway/service/refusal.ts';
+import { refuse } from '../shell/gateway/service/requests/refusal.ts';
 import { run } from './program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-users-text-'));

@@ -7,7 +7,7 @@ import type { CollectionName, Item } from '../../../broker/src/shell/downstream/
 import type { Filter, Freshness, Page, Search, Statistics } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import type { FleetJson } from '../../../broker/src/shell/gateway/service/admin/fleet-state.ts';
 import type { ZoneRisk } from '../../../broker/src/shell/gateway/service/admin/zone-risks.ts';
-import type { BrokerView, ClusterView } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
+import type { BrokerView, ClusterView } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
 import { noteBrokerTime } from './broker-clock.ts';
 import { noteAnswer, noteLost } from './connection.ts';
 import { server } from './fleet.ts';

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { jobProcessId } from '../../../broker/src/core/protocol/job-definition.ts';
 import type { AccessRule } from '../../../broker/src/shell/gateway/service/authorization/caller.ts';
-import type { Permission } from '../../../broker/src/shell/gateway/service/operations.ts';
+import type { Permission } from '../../../broker/src/shell/gateway/service/operations/operations.ts';
 import { type Item, NoConnection, read } from './api.ts';
 import { person } from './person.ts';
 

@@ -8,10 +8,10 @@ import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
 import { outputItem } from '../../../broker/src/core/protocol/values/run-output.ts';
 import { SummedHistory } from '../../../broker/src/shell/downstream/read-model/time-sums/summed-history.suite.ts';
-import type { ServiceContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
-import { refuse } from '../../../broker/src/shell/gateway/service/refusal.ts';
+import type { ServiceContext } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
+import type { Submit } from '../../../broker/src/shell/gateway/service/context/submit.ts';
+import { refuse } from '../../../broker/src/shell/gateway/service/requests/refusal.ts';
 import { getRun } from '../../../broker/src/shell/gateway/service/runs/one-run.ts';
-import type { Submit } from '../../../broker/src/shell/gateway/service/submit.ts';
 import { commandRecordOf } from '../../../broker/src/shell/partition/replica/leader/command-records.ts';
 import { RandomLives } from './random-lives.ts';
 

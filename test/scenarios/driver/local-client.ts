@@ -10,7 +10,7 @@ import { zeebeService } from '../../../broker/src/shell/api/server/services.ts';
 import { commandsService } from '../../../broker/src/shell/api/v1/commands.ts';
 import { journalService } from '../../../broker/src/shell/api/v1/journal.ts';
 import { LOST_LEASES_HEADER } from '../../../broker/src/shell/api/wire/calls.ts';
-import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
+import type { GatewayContext } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
 import type { OwnClient } from '../../conformance/runner/gateway.ts';
 
 type Callback = (error: Partial<ServiceError> | null, answer?: unknown) => void;

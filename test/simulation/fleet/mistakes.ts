@@ -2,7 +2,7 @@
 import { CancelProcessInstanceRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { cancelProcessInstance } from '../../../broker/src/shell/gateway/service/commands/cancel-process-instance.ts';
-import { submitCommand } from '../../../broker/src/shell/gateway/service/submit.ts';
+import { submitCommand } from '../../../broker/src/shell/gateway/service/context/submit.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { Faults } from './faults.ts';
 import type { Mistake } from './knobs.ts';

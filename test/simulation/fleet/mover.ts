@@ -2,7 +2,7 @@
 import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { type MoveRequest, moveInstance } from '../../../broker/src/shell/gateway/service/commands/move-instance.ts';
-import { submitCommand } from '../../../broker/src/shell/gateway/service/submit.ts';
+import { submitCommand } from '../../../broker/src/shell/gateway/service/context/submit.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { SimCluster, SimFleet } from './sim-fleet.ts';
 

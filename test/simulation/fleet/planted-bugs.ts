@@ -3,7 +3,7 @@
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
 import { ClusterRoute } from '../../../broker/src/shell/gateway/proxy/cluster-route.ts';
-import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
+import type { Refusal } from '../../../broker/src/shell/gateway/service/requests/refusal.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import type { Knobs } from './knobs.ts';

@@ -16,7 +16,7 @@ import type { RecordOf, Rejection } from '../../../broker/src/core/protocol/reco
 import { claimedEra } from '../../../broker/src/core/protocol/text-owner.ts';
 import type { Value, ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
 import { FleetClusters } from '../../../broker/src/shell/gateway/proxy/fleet-clusters.ts';
-import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
+import type { Refusal } from '../../../broker/src/shell/gateway/service/requests/refusal.ts';
 import type { PlantedMember } from '../planted-member.ts';
 
 /** Replaces a processor by one that may call the sound one. */

@@ -11,7 +11,7 @@ import {
   type StreamListener,
   unaryCall,
 } from '../../../broker/src/shell/gateway/fleet/channel.ts';
-import { receivedRefusal } from '../../../broker/src/shell/gateway/service/status-details.ts';
+import { receivedRefusal } from '../../../broker/src/shell/gateway/service/requests/status-details.ts';
 import type { Cancel } from '../../../broker/src/shell/platform/timers.ts';
 import { type Endpoint, type Lines, Pipe } from './sim-lines.ts';
 

@@ -10,8 +10,8 @@ import { addProxyServices } from '../../../broker/src/shell/api/proxy/proxy-serv
 import { addServices } from '../../../broker/src/shell/api/server/gateway.ts';
 import { CommandStreams } from '../../../broker/src/shell/api/v1/command-stream.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
+import type { GatewayContext } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
 import { createGatewayContext } from '../../../broker/src/shell/gateway/service/create-context.ts';
-import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 import { openPartition } from '../../../broker/src/shell/partition/replica/open-partition.ts';
 import type { OpenStore } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
 import { SimStores } from '../../../broker/src/shell/partition/replica/testing/sim-stores.ts';

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { connectivityState, type InterceptingListener, Metadata, status } from '@grpc/grpc-js';
 import { readRequestHead } from '../../../broker/src/shell/api/wire/request-head.ts';
 import type { CallFailure, Channel, ChannelStream } from '../../../broker/src/shell/gateway/fleet/channel.ts';
-import { statusDetails } from '../../../broker/src/shell/gateway/service/status-details.ts';
+import { statusDetails } from '../../../broker/src/shell/gateway/service/requests/status-details.ts';
 import type { SimCallOptions } from '../fleet/sim-grpc.ts';
 import { replacing, withMember } from '../planted-member.ts';
 

@@ -10,7 +10,7 @@ import { compressAtOnce } from '../../../broker/src/shell/downstream/archive/tes
 import { Archiver } from '../../../broker/src/shell/downstream/archive/writing/archiver.ts';
 import type { ArchiverParts } from '../../../broker/src/shell/downstream/archive/writing/archiver-parts.ts';
 import { resumeCluster } from '../../../broker/src/shell/gateway/service/admin/resume-cluster.ts';
-import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
+import type { GatewayContext } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
 import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import type { SimBrokers } from '../world/sim-brokers.ts';
 import type { Part, World } from '../world/world.ts';

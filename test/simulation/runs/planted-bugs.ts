@@ -8,7 +8,7 @@ import { RunIds } from '../../../broker/src/core/engine/state/run-ids.ts';
 import { Schedules } from '../../../broker/src/core/engine/state/schedules.ts';
 import type { RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { JobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
-import { FailedRuns } from '../../../broker/src/shell/gateway/service/runs/failed-runs.ts';
+import { FailedRuns } from '../../../broker/src/shell/gateway/service/commands/failed-runs.ts';
 import { RunHistory } from '../../../broker/src/shell/gateway/service/runs/run-history.ts';
 import { DiskMonitor } from '../../../broker/src/shell/partition/replica/disk-monitor.ts';
 import { PageStore } from '../../../broker/src/shell/partition/replica/state/page-store.ts';

@@ -12,7 +12,6 @@ import { Suspensions } from '../../../broker/src/core/engine/state/suspensions.t
 import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { activateJobs } from '../../../broker/src/shell/api/zeebe/rpc/activate-jobs.ts';
-import type { CommandRpc } from '../../../broker/src/shell/gateway/service/command-rpc.ts';
 import { broadcastSignal } from '../../../broker/src/shell/gateway/service/commands/broadcast-signal.ts';
 import { cancelProcessInstance } from '../../../broker/src/shell/gateway/service/commands/cancel-process-instance.ts';
 import { completeJob } from '../../../broker/src/shell/gateway/service/commands/complete-job.ts';
@@ -20,8 +19,9 @@ import { createProcessInstance } from '../../../broker/src/shell/gateway/service
 import { deployResource } from '../../../broker/src/shell/gateway/service/commands/deploy-resource.ts';
 import { publishMessage } from '../../../broker/src/shell/gateway/service/commands/publish-message.ts';
 import * as control from '../../../broker/src/shell/gateway/service/commands/suspension-commands.ts';
-import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
-import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
+import type { CommandRpc } from '../../../broker/src/shell/gateway/service/context/command-rpc.ts';
+import type { GatewayContext } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
+import type { Refusal } from '../../../broker/src/shell/gateway/service/requests/refusal.ts';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
 import { failureOf } from '../broken-promise.ts';
 import { method, withMember } from '../planted-member.ts';

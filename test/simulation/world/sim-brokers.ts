@@ -11,8 +11,8 @@ import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/re
 import { fakeCluster } from '../../../broker/src/shell/api/testing/fake-gateway.ts';
 import type { ClusterMember } from '../../../broker/src/shell/cluster/cluster-member.ts';
 import { grpcChannels } from '../../../broker/src/shell/gateway/fleet/grpc-channel.ts';
+import type { GatewayContext } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
 import { createGatewayContext } from '../../../broker/src/shell/gateway/service/create-context.ts';
-import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 import { openPartition } from '../../../broker/src/shell/partition/replica/open-partition.ts';
 import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import type { ExportSource } from '../../../broker/src/shell/partition/replica/records/export-source.ts';

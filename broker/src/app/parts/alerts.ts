@@ -2,7 +2,7 @@
 import { isProblem } from '../../core/protocol/problem.ts';
 import { ALERTS } from '../../shell/downstream/exporters/exporter-spec.ts';
 import type { FailingJobs, UnservedJobs } from '../../shell/downstream/exporters/thread-messages.ts';
-import type { Refusal } from '../../shell/gateway/service/refusal.ts';
+import type { Refusal } from '../../shell/gateway/service/requests/refusal.ts';
 import { parseDurationMs } from '../../shell/platform/duration.ts';
 import type { Assembly } from '../assembly.ts';
 

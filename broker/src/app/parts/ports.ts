@@ -4,7 +4,7 @@ import { type Management, type ManagementOptions, openManagement } from '../../s
 import type { ManagementView, ProcessView } from '../../shell/api/management/page-request.ts';
 import { openRest, type Rest } from '../../shell/api/rest/rest.ts';
 import { type Gateway, openGateway, type PortOptions } from '../../shell/api/server/gateway.ts';
-import type { ServiceContext } from '../../shell/gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../shell/gateway/service/context/gateway-context.ts';
 import type { Assembly } from '../assembly.ts';
 import { type Config, portOf } from '../config/config.ts';
 import { bind, isPortInUse } from './bind.ts';

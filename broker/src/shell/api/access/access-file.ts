@@ -6,8 +6,8 @@ import { jobProcessId, jobTypeProblem } from '../../../core/protocol/job-definit
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AccessRule } from '../../gateway/service/authorization/caller.ts';
 import type { RateRule } from '../../gateway/service/authorization/command-rates.ts';
-import type { Permission } from '../../gateway/service/operations.ts';
-import { isTenantId } from '../../gateway/service/request-fields.ts';
+import type { Permission } from '../../gateway/service/operations/operations.ts';
+import { isTenantId } from '../../gateway/service/requests/request-fields.ts';
 import { type Environment, expandPath, expandText, refuseReference } from '../../platform/expansion.ts';
 import { readTextFile, readYamlFile } from '../../platform/text-file.ts';
 import { isHash } from './password.ts';

@@ -6,7 +6,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { type AccessRule, Caller, rulesOf } from '../../gateway/service/authorization/caller.ts';
 import { CommandRates } from '../../gateway/service/authorization/command-rates.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { type Cancel, systemTimers, type Timers } from '../../platform/timers.ts';

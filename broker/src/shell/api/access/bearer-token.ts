@@ -2,7 +2,7 @@
 import { errors, type JWTPayload, type JWTVerifyGetKey, type JWTVerifyOptions, jwtVerify } from 'jose';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import type { TokenSettings } from './access-file.ts';
 import { IssuerUnavailable, reasonOf } from './issuer-keys.ts';
 import { type Identity, identityOf } from './token-claims.ts';

@@ -1,6 +1,6 @@
 /** When and why a stream ends because its caller must prove again who they are. Clients open it again, and are checked then. */
 import { status } from '../../../core/protocol/status.ts';
-import { refuse } from '../../gateway/service/refusal.ts';
+import { refuse } from '../../gateway/service/requests/refusal.ts';
 
 /** Only a request renews a session, or finds that it has ended. Milliseconds. */
 export const SESSION_STREAM_MS = 5 * 60_000;

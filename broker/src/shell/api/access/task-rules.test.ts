@@ -13,7 +13,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { type AccessRule, Caller } from '../../gateway/service/authorization/caller.ts';
 import { onBehalfOfText } from '../../gateway/service/authorization/on-behalf-of.ts';
-import { type Operation, operations } from '../../gateway/service/operations.ts';
+import { type Operation, operations } from '../../gateway/service/operations/operations.ts';
 import { operationOf } from '../grpc/guarded-services.ts';
 import { brokerPages } from '../management/management.ts';
 import { apis } from '../rest/api.ts';

@@ -5,7 +5,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type AccessRule, Caller } from '../../gateway/service/authorization/caller.ts';
 import { callerOnBehalf } from '../../gateway/service/authorization/on-behalf-of.ts';
-import type { Refusal } from '../../gateway/service/refusal.ts';
+import type { Refusal } from '../../gateway/service/requests/refusal.ts';
 import type { AccessSettings } from './access-file.ts';
 
 /** `tasks` stays in the rule, so that a cluster knows that its proxy has checked the task. */

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { status } from '../../../core/protocol/status.ts';
 import { Caller } from '../../gateway/service/authorization/caller.ts';
-import { operations } from '../../gateway/service/operations.ts';
+import { operations } from '../../gateway/service/operations/operations.ts';
 import { Access } from './access.ts';
 import type { TokenSettings } from './access-file.ts';
 import { MockIssuer } from './mock-issuer.suite.ts';

@@ -6,9 +6,9 @@ import {
   type WatchCanceledJobsRequest,
   type WatchCanceledJobsResponse,
 } from '../../../gen/proto/millrace/fleet/v1/canceled_jobs.ts';
-import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
-import { type CancelNotice, partitionCancelFeed } from '../../gateway/service/jobs/canceled-jobs.ts';
-import { refuse } from '../../gateway/service/refusal.ts';
+import { type CancelNotice, partitionCancelFeed } from '../../gateway/service/context/canceled-jobs.ts';
+import type { GatewayContext } from '../../gateway/service/context/gateway-context.ts';
+import { refuse } from '../../gateway/service/requests/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import type { ServerStreamingCall, ServiceHost } from '../wire/calls.ts';

@@ -1,7 +1,7 @@
 /** Turns refusals into the failures of gRPC calls. */
 
-import type { Refusal } from '../../gateway/service/refusal.ts';
-import { statusDetails } from '../../gateway/service/status-details.ts';
+import type { Refusal } from '../../gateway/service/requests/refusal.ts';
+import { statusDetails } from '../../gateway/service/requests/status-details.ts';
 import type { Failure } from '../wire/calls.ts';
 
 /**

@@ -1,10 +1,10 @@
 /** Turns operations of the service into handlers of unary gRPC methods. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
-import { type Refusal, refuse, retryAfterMsOf } from '../../gateway/service/refusal.ts';
-import type { Requester, WrittenCommand } from '../../gateway/service/submit.ts';
+import type { CommandRpc } from '../../gateway/service/context/command-rpc.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import type { Requester, WrittenCommand } from '../../gateway/service/context/submit.ts';
+import { type Refusal, refuse, retryAfterMsOf } from '../../gateway/service/requests/refusal.ts';
 import { POSITION_HEADER, positionText } from '../http/position-header.ts';
 import type { Trailer, UnaryHandler } from '../wire/calls.ts';
 import { PING_INTERVAL_MS } from '../wire/keepalive.ts';

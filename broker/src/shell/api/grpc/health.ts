@@ -4,7 +4,7 @@
  */
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { status } from '../../../core/protocol/status.ts';
-import { refuse } from '../../gateway/service/refusal.ts';
+import { refuse } from '../../gateway/service/requests/refusal.ts';
 import type { HandlersOf } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 

@@ -1,7 +1,7 @@
 /** Counts what an idle reader is sent. */
 import { EventEmitter } from 'node:events';
 import { expect, test } from 'vitest';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
 import type { ServerStreamingCall } from '../wire/calls.ts';
 import { resumedStream } from './resumed-stream.ts';
 

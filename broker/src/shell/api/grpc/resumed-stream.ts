@@ -1,9 +1,9 @@
 /** Binds a server stream that its reader can resume. */
 import { once } from 'node:events';
 import { status } from '../../../core/protocol/status.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
-import { refuse } from '../../gateway/service/refusal.ts';
-import { type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import { type Streamed, serveStream } from '../../gateway/service/dispatch/response-stream.ts';
+import { refuse } from '../../gateway/service/requests/refusal.ts';
 import type { ServerStreamingCall } from '../wire/calls.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 import { grpcError } from './grpc-error.ts';

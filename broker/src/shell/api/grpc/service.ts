@@ -1,13 +1,13 @@
 /** A gRPC service for clients, with the handler of each method. The rows of its operations decide what a broker and a proxy serve. */
 
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
-import type { CommandRpc, CommandSteps } from '../../gateway/service/command-rpc.ts';
-import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
-import type { Merge } from '../../gateway/service/merge.ts';
-import type { CarriedRouting, NameWith, Operation, operations } from '../../gateway/service/operations.ts';
-import type { QueryRpc } from '../../gateway/service/query-rpc.ts';
-import type { Refusal } from '../../gateway/service/refusal.ts';
-import type { Requester } from '../../gateway/service/submit.ts';
+import type { CommandRpc, CommandSteps } from '../../gateway/service/context/command-rpc.ts';
+import type { GatewayContext, ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import type { Requester } from '../../gateway/service/context/submit.ts';
+import type { QueryRpc } from '../../gateway/service/dispatch/query-rpc.ts';
+import type { Merge } from '../../gateway/service/operations/merge.ts';
+import type { CarriedRouting, NameWith, Operation, operations } from '../../gateway/service/operations/operations.ts';
+import type { Refusal } from '../../gateway/service/requests/refusal.ts';
 import type { Failure, HandlerOf, HandlersOf, ResponseStream, UnaryHandler } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 import { operationOf } from './guarded-services.ts';

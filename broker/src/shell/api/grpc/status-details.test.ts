@@ -5,7 +5,7 @@ import { CreateProcessInstanceRequest } from '@millrace/proto/gateway';
 import { CommandsClient, CreateProcessInstancesRequest, type CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
 import { FollowRequest, RecordsClient } from '@millrace/proto/v1/records';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { receivedRefusal } from '../../gateway/service/status-details.ts';
+import { receivedRefusal } from '../../gateway/service/requests/status-details.ts';
 import { rejection } from '../../gateway/service/testing/fake-partition.ts';
 import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 import type { Transport } from '../server/gateway.ts';

@@ -6,7 +6,7 @@
 import { GatewayService } from '@millrace/proto/gateway';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { ALL_FULL, CREATE_INSTANCES_NAME } from '../../gateway/service/commands/create-instances.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
 import type { Failure } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 

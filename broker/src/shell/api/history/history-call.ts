@@ -2,9 +2,9 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { PositionToken } from '../../downstream/read-model/queries.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
-import { allPositions, positionOf } from '../../gateway/service/queries.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import { allPositions, positionOf } from '../../gateway/service/dispatch/queries.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import { unary } from '../grpc/service.ts';
 import { accepted, RequestError, refusalOfError } from '../http/problem-document.ts';

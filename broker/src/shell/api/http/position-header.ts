@@ -1,5 +1,5 @@
 /** The header or trailer of an answer that tells where its command was written. */
-import type { WrittenCommand } from '../../gateway/service/submit.ts';
+import type { WrittenCommand } from '../../gateway/service/context/submit.ts';
 
 /** Its value is `partition=position`, separated by commas if there are several. */
 export const POSITION_HEADER = 'millrace-position';

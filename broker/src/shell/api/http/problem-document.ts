@@ -3,7 +3,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Reason } from '../../../core/protocol/reasons.ts';
 import { status, statusName } from '../../../core/protocol/status.ts';
-import { type Refusal, refuse, retryAfterMsOf } from '../../gateway/service/refusal.ts';
+import { type Refusal, refuse, retryAfterMsOf } from '../../gateway/service/requests/refusal.ts';
 import { metadataOf } from '../../platform/rpc-status.ts';
 
 /** Ends a request with a problem document. The server catches it. */

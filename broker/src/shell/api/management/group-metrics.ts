@@ -2,7 +2,7 @@
 
 import { Gauge, type Registry } from '@prometheus-io/client';
 import { criticalZones } from '../../cluster/plan/zones.ts';
-import type { ReplicaView } from '../../gateway/service/gateway-context.ts';
+import type { ReplicaView } from '../../gateway/service/context/gateway-context.ts';
 import type { ManagementView } from './page-request.ts';
 
 type Member = ReplicaView & { readonly broker: number; readonly zone: string };

@@ -5,7 +5,7 @@
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from '@prometheus-io/client';
 import { statusName } from '../../../core/protocol/status.ts';
-import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../gateway/service/gateway-metrics.ts';
+import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../gateway/service/context/gateway-metrics.ts';
 import type { PartitionStatus } from '../../partition/replica/partition.ts';
 import { addArchiveMetrics } from './archive-metrics.ts';
 import { addGroupMetrics } from './group-metrics.ts';

@@ -5,7 +5,7 @@ import type { ArchiveStatus } from '../../downstream/archive/writing/partition-a
 import type { ReadModel } from '../../downstream/read-model/queries.ts';
 import type { ExporterHost } from '../../gateway/service/admin/exporters.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
-import type { BrokerView, GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { BrokerView, GatewayContext, ServiceContext } from '../../gateway/service/context/gateway-context.ts';
 import type { JobWaits } from '../../partition/replica/jobs/job-waits.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 import type { Clock } from '../../platform/clock.ts';

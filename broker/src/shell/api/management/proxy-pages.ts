@@ -2,7 +2,7 @@
 
 import type { FleetClusters } from '../../gateway/proxy/fleet-clusters.ts';
 import { notInProxy } from '../../gateway/proxy/own-address.ts';
-import { operations } from '../../gateway/service/operations.ts';
+import { operations } from '../../gateway/service/operations/operations.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { brokerPages, type Pages, processPages } from './management.ts';
 import type { PageRequest, ProcessView } from './page-request.ts';

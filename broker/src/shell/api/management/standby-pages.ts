@@ -2,7 +2,7 @@
 import { Gauge, Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { PROMOTION_MODES, type Standby, type StandbyStatus } from '../../downstream/standby/standby.ts';
-import { operations } from '../../gateway/service/operations.ts';
+import { operations } from '../../gateway/service/operations/operations.ts';
 import { type Pages, processPages } from './management.ts';
 import { answerJson, type PageRequest, type ProcessView } from './page-request.ts';
 

@@ -2,7 +2,7 @@
 import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { COUNTED_STATES, countRunTypes } from '../../../summaries/state-counts.ts';
-import type { Refusal } from '../../gateway/service/refusal.ts';
+import type { Refusal } from '../../gateway/service/requests/refusal.ts';
 import { countJobs } from '../../gateway/service/workers/job-backlog.ts';
 import { JOB_COUNTS, localWorkers } from '../../gateway/service/workers/worker-list.ts';
 import { WAIT_BOUNDS_MS } from '../../partition/replica/jobs/job-waits.ts';

@@ -1,8 +1,8 @@
 /** Carries a stream that its reader can resume as server-sent events. */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import type { Refusal } from '../../gateway/service/refusal.ts';
-import { PASSING, type Streamed, serveStream } from '../../gateway/service/response-stream.ts';
+import { PASSING, type Streamed, serveStream } from '../../gateway/service/dispatch/response-stream.ts';
+import type { Refusal } from '../../gateway/service/requests/refusal.ts';
 import { RIGHTS_CHANGED } from '../access/stream-expiry.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';

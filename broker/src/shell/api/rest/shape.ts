@@ -3,7 +3,7 @@
  * the OpenAPI document. Values are read from JSON text, so that numbers in variables keep all their
  * digits.
  */
-import { JsonScan } from '../../gateway/service/json-scan.ts';
+import { JsonScan } from '../../gateway/service/requests/json-scan.ts';
 import { invalidRequest } from '../http/problem-document.ts';
 
 /** A JSON Schema as OpenAPI 3.1 has it. */

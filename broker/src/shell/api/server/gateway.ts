@@ -1,8 +1,8 @@
 /** The gRPC gateway: starts the server with all its services, and shuts it down gracefully. */
 
+import type { GatewayContext, ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import type { GatewayMetrics } from '../../gateway/service/context/gateway-metrics.ts';
 import { type ContextOptions, createGatewayContext } from '../../gateway/service/create-context.ts';
-import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
-import type { GatewayMetrics } from '../../gateway/service/gateway-metrics.ts';
 import { listen } from '../../platform/listen.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
 import { addCanceledJobFeed } from '../fleet/canceled-job-feed.ts';

@@ -1,7 +1,7 @@
 /** A gateway with fake partitions and a client, for the tests of the gateway. */
 import { type Client, credentials, type Metadata, type ServiceError } from '@grpc/grpc-js';
 import { GatewayClient } from '@millrace/proto/gateway';
-import type { BrokerView, ClusterView } from '../../gateway/service/gateway-context.ts';
+import type { BrokerView, ClusterView } from '../../gateway/service/context/gateway-context.ts';
 import { FakePartition } from '../../gateway/service/testing/fake-partition.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 import { PartitionList } from '../../partition/replica/partition-list.ts';

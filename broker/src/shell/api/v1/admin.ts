@@ -16,7 +16,7 @@ import { finalizeUpgrade } from '../../gateway/service/admin/finalize-upgrade.ts
 import { addPartitions, addReplica, removeReplica } from '../../gateway/service/admin/replicas.ts';
 import { resumeCluster } from '../../gateway/service/admin/resume-cluster.ts';
 import { getStateHash } from '../../gateway/service/admin/state-hash.ts';
-import type { BrokerView, ClusterView, ExporterView, ReplicaView, TopologyView } from '../../gateway/service/gateway-context.ts';
+import type { BrokerView, ClusterView, ExporterView, ReplicaView, TopologyView } from '../../gateway/service/context/gateway-context.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
 import { service, unary } from '../grpc/service.ts';
 import { streamBalance } from './balance-stream.ts';

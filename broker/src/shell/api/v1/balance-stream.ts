@@ -2,8 +2,8 @@
 import type { BalanceReplicasRequest, BalanceReplicasResponse } from '@millrace/proto/v1/admin';
 import { status } from '../../../core/protocol/status.ts';
 import { balanceReplicas } from '../../gateway/service/admin/balance.ts';
-import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { GatewayContext } from '../../gateway/service/context/gateway-context.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import type { ServerStreamingCall } from '../wire/calls.ts';

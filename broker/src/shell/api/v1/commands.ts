@@ -15,7 +15,7 @@ import { createInstance, createInstances, createItem } from '../../gateway/servi
 import { activateAdHocElements, evaluateConditionals, updateJob } from '../../gateway/service/commands/element-commands.ts';
 import { correlate, publish } from '../../gateway/service/commands/message-commands.ts';
 import { assignUserTask, claimUserTask, completeUserTask, updateUserTask } from '../../gateway/service/commands/user-task-commands.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
 import { service, unary } from '../grpc/service.ts';
 import type { UnaryHandler } from '../wire/calls.ts';

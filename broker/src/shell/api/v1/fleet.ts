@@ -2,7 +2,7 @@
 
 import { FleetService as definition } from '@millrace/proto/v1/fleet';
 import { status } from '../../../core/protocol/status.ts';
-import { refuse } from '../../gateway/service/refusal.ts';
+import { refuse } from '../../gateway/service/requests/refusal.ts';
 import { service, unary } from '../grpc/service.ts';
 
 const NO_FLEET = refuse(status.UNIMPLEMENTED, 'this gateway belongs to no cluster that can be in a fleet');

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { type FollowRequest, type FollowResponse, RecordsService } from '@millrace/proto/v1/records';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
 import type { FollowOutput } from '../../gateway/service/records/follow.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';

@@ -4,7 +4,7 @@ import { EventEmitter } from 'node:events';
 import type { ExchangeWorkRequest } from '@millrace/proto/v1/job_session';
 import type { WorkRequest } from '@millrace/proto/v1/job_stream';
 import { status } from '../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { grpcError } from '../grpc/grpc-error.ts';

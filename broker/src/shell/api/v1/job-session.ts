@@ -3,8 +3,8 @@
 import { JobSessionService } from '@millrace/proto/v1/job_session';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf, onExpiry } from '../grpc/guarded-services.ts';
 import { service } from '../grpc/service.ts';

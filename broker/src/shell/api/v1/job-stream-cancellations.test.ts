@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { Caller } from '../../gateway/service/authorization/caller.ts';
-import { CanceledJobs, partitionCancelFeed, REMEMBERED_MS } from '../../gateway/service/jobs/canceled-jobs.ts';
-import type { JobSelection, JobSource } from '../../gateway/service/jobs/job-source.ts';
+import { CanceledJobs, partitionCancelFeed, REMEMBERED_MS } from '../../gateway/service/context/canceled-jobs.ts';
+import type { JobSelection, JobSource } from '../../gateway/service/context/job-source.ts';
 import { CancelNotices } from '../../partition/replica/jobs/cancel-notices.ts';
 import type { CanceledJob, Partition } from '../../partition/replica/partition.ts';
 import { PartitionList } from '../../partition/replica/partition-list.ts';

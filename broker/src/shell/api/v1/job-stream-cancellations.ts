@@ -1,6 +1,6 @@
 /** Tells the worker of a job stream which of its jobs were canceled. */
-import type { CanceledJobs, CancelWatch } from '../../gateway/service/jobs/canceled-jobs.ts';
-import type { JobSelection } from '../../gateway/service/jobs/job-source.ts';
+import type { CanceledJobs, CancelWatch } from '../../gateway/service/context/canceled-jobs.ts';
+import type { JobSelection } from '../../gateway/service/context/job-source.ts';
 import type { SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
 
 /** Most selections that one stream watches. Beyond it, the one that was subscribed longest ago is dropped. */

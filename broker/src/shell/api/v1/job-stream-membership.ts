@@ -1,10 +1,10 @@
 /** Checks how a subscription wants to use the credit pool of its stream. */
 import type { PoolMembership } from '@millrace/proto/v1/job_stream';
 import { status } from '../../../core/protocol/status.ts';
+import { CREDITS_MAX } from '../../gateway/service/context/job-source.ts';
+import type { WorkerDemand } from '../../gateway/service/context/local-workers.ts';
 import type { Membership } from '../../gateway/service/jobs/credit-pool/member.ts';
-import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
-import type { WorkerDemand } from '../../gateway/service/workers/local-workers.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 
 /** Shares are held within these bounds, so that sums of their reciprocals stay exact enough. */
 const SHARE_MIN = 0.001;

@@ -13,14 +13,14 @@ import {
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type Status, status } from '../../../core/protocol/status.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import { CREDITS_MAX } from '../../gateway/service/context/job-source.ts';
+import type { WorkerOrigin } from '../../gateway/service/context/local-workers.ts';
 import { CreditPool } from '../../gateway/service/jobs/credit-pool/credit-pool.ts';
 import { jobSubscription } from '../../gateway/service/jobs/job-request.ts';
-import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
 import { OUTCOMES_MAX, settleOutcomes } from '../../gateway/service/jobs/outcomes.ts';
 import { SharedDemand, type SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
-import type { WorkerOrigin } from '../../gateway/service/workers/local-workers.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf, onExpiry, userAgentOf } from '../grpc/guarded-services.ts';

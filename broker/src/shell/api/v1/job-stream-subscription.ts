@@ -3,11 +3,11 @@
  * acknowledged yet.
  */
 
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
-import type { JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
-import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import type { JobSource, LeasedJob } from '../../gateway/service/context/job-source.ts';
+import { CREDITS_MAX } from '../../gateway/service/context/job-source.ts';
+import type { Registration } from '../../gateway/service/context/local-workers.ts';
 import type { SharedDemand, SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
-import type { Registration } from '../../gateway/service/workers/local-workers.ts';
 import { type Cancel, scheduleAnswerTimeout } from '../../platform/timers.ts';
 import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
 import { jobBatchMessage } from './job-stream-messages.ts';

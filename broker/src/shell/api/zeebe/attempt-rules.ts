@@ -2,7 +2,7 @@
 import type { AttemptRules } from '@millrace/proto/v1/job_stream';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { type Credentials, JOURNAL_EDITION_HEADER, LOST_LEASES_HEADER } from '../wire/calls.ts';
 
 /** The field of the job stream has 32 bits. */

@@ -1,6 +1,6 @@
 /** Encodes responses of ActivateJobs. Splits them so that clients accept each message. */
 import { ByteWriter } from '../../../core/protocol/bytes.ts';
-import type { JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
+import type { JobSource, LeasedJob } from '../../gateway/service/context/job-source.ts';
 
 /** Largest message that clients accept by default, bytes. */
 export const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;

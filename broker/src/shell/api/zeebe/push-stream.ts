@@ -5,11 +5,11 @@
 
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../core/protocol/status.ts';
-import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
-import type { JobSelection, JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
+import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import type { JobSelection, JobSource, LeasedJob } from '../../gateway/service/context/job-source.ts';
+import type { Registration } from '../../gateway/service/context/local-workers.ts';
 import { SharedDemand } from '../../gateway/service/jobs/shared-demand.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
-import type { Registration } from '../../gateway/service/workers/local-workers.ts';
+import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { onExpiry, userAgentOf } from '../grpc/guarded-services.ts';

@@ -11,7 +11,7 @@ import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../app/broker.ts';
 import { adminCommands } from '../../../cli/admin-commands.ts';
 import { printStatus } from '../../../cli/status-command.ts';
-import type { BrokerView } from '../../gateway/service/gateway-context.ts';
+import type { BrokerView } from '../../gateway/service/context/gateway-context.ts';
 import { withMembers } from './partition-members.ts';
 
 const patiently = { timeout: 60_000, interval: 50 };

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import { committedRecords } from '../../gateway/service/committed-records.ts';
+import { committedRecords } from '../../gateway/service/records/committed-records.ts';
 import { FakePartition, recordOf } from '../../gateway/service/testing/fake-partition.ts';
 import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import { ReplicaGroup } from '../../partition/replica/testing/replica-group.ts';

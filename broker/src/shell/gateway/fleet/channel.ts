@@ -1,7 +1,7 @@
 /** The one way to call another cluster, for proxies and for brokers. It has a real and a simulated implementation. */
 import { status } from '../../../core/protocol/status.ts';
 import type { Caller } from '../service/authorization/caller.ts';
-import type { Refusal } from '../service/refusal.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 
 /** A method of a generated service definition, such as `CommandsService.publishMessage`. */
 export interface ChannelMethod<Request, Response> {

@@ -4,12 +4,12 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { ForwardedAnswer, ForwardRequest } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
-import type { CommandRpc } from '../service/command-rpc.ts';
-import type { OfJob } from '../service/jobs/job-command.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
-import { receivedRefusal } from '../service/status-details.ts';
-import type { Answered, ForwardOptions } from '../service/submit.ts';
-import { withKeys } from '../service/with-keys.ts';
+import type { OfJob } from '../service/commands/job-command.ts';
+import type { CommandRpc } from '../service/context/command-rpc.ts';
+import type { Answered, ForwardOptions } from '../service/context/submit.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
+import { receivedRefusal } from '../service/requests/status-details.ts';
+import { withKeys } from '../service/requests/with-keys.ts';
 import type { DefinitionKeys } from './definition-keys.ts';
 
 /** An encoded command. */

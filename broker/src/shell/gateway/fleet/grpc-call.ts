@@ -5,7 +5,7 @@ import { atEndOfRound } from '../../platform/event-loop.ts';
 import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { ON_BEHALF_OF_HEADER, onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
-import { receivedRefusal } from '../service/status-details.ts';
+import { receivedRefusal } from '../service/requests/status-details.ts';
 import type { CallFailure, CallOptions, ChannelMethod, ChannelStream, StreamListener } from './channel.ts';
 import type { Dialed } from './grpc-dial.ts';
 

@@ -4,8 +4,8 @@ import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
-import { LOOKUP_MS, type Locate, type Located } from '../service/moved-keys.ts';
-import { refuse } from '../service/refusal.ts';
+import { refuse } from '../service/requests/refusal.ts';
+import { LOOKUP_MS, type Locate, type Located } from '../service/routing/moved-keys.ts';
 import type { Channel } from './channel.ts';
 
 /** A lost cluster may return with an instance that has moved to it, so a caller must not hear that this has ended. */

@@ -2,7 +2,7 @@
 import { entryOf, type FleetList } from '../../../core/protocol/fleet-list.ts';
 import { scheduleName } from '../../../core/protocol/values/schedule.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Inspection } from '../service/cluster-link.ts';
+import type { Inspection } from '../service/context/cluster-link.ts';
 import type { LeaderReport } from './member-cluster.ts';
 
 const DEFAULT_PREFIX = scheduleName('<default>', '');

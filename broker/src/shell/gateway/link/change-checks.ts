@@ -5,8 +5,8 @@ import { entryOf, type FleetEntry, type FleetList, isLinked } from '../../../cor
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { lastResort } from '../fleet/cures.ts';
-import type { Inspection } from '../service/cluster-link.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
+import type { Inspection } from '../service/context/cluster-link.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
 import type { Clusters } from './clusters.ts';
 import { nameOf } from './member-checks.ts';
 import type { Survey } from './survey.ts';

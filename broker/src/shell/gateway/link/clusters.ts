@@ -2,7 +2,7 @@
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
-import type { LinkSenderId, MemberCluster } from '../service/cluster-link.ts';
+import type { LinkSenderId, MemberCluster } from '../service/context/cluster-link.ts';
 import type { OwnCluster } from './own-cluster.ts';
 import { RemoteCluster } from './remote-cluster.ts';
 

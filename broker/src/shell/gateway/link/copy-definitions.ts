@@ -12,8 +12,8 @@ import type { Value } from '../../../core/protocol/value-types.ts';
 import { deployment } from '../../../core/protocol/values/deployment.ts';
 import { fleetCopy } from '../../../core/protocol/values/fleet.ts';
 import { DIVIDED_LIMITS_LEVEL } from '../../../core/protocol/values/job-limit.ts';
-import type { MemberCluster } from '../service/cluster-link.ts';
-import type { Refusal } from '../service/refusal.ts';
+import type { MemberCluster } from '../service/context/cluster-link.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 
 type Step = Partial<Value<'FLEET_COPY'>>;
 

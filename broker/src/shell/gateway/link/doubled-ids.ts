@@ -5,7 +5,7 @@
 import { entryOf, type FleetEntry, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Inspection } from '../service/cluster-link.ts';
+import type { Inspection } from '../service/context/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 
 /** So many ids are named. */

@@ -12,7 +12,7 @@ import { jumpFrom } from '../../downstream/restore/jump.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { until } from '../../platform/timers.ts';
-import type { Fleet, Inspection, LinkStatus } from '../service/cluster-link.ts';
+import type { Fleet, Inspection, LinkStatus } from '../service/context/cluster-link.ts';
 import { AbsentSchedules } from './absent-schedules.ts';
 import type { Clusters } from './clusters.ts';
 import { copyDefinitions } from './copy-definitions.ts';

@@ -3,7 +3,7 @@ import { type FleetEntry, type FleetList, isLinked, isNewerList, pairingIn } fro
 import { isReweighing, placedEntries } from '../../../core/protocol/message-places.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { ARCHIVE_MARK_LEVEL } from '../../../core/protocol/values/fleet.ts';
-import type { Fleet, Inspection } from '../service/cluster-link.ts';
+import type { Fleet, Inspection } from '../service/context/cluster-link.ts';
 import { changeCommand, fleetCommand } from './member-cluster.ts';
 
 /** Returns the next change; undefined if none is due. `seen` has the clusters that answer and are what the list means. */

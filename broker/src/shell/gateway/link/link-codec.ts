@@ -9,8 +9,8 @@ import { status } from '../../../core/protocol/status.ts';
 import { fleet } from '../../../core/protocol/values/fleet.ts';
 import type { InspectMemberResponse } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import { commandRecord } from '../../cluster/routing/submit-codec.ts';
-import type { Fleet, Inspection } from '../service/cluster-link.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
+import type { Fleet, Inspection } from '../service/context/cluster-link.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
 
 /** Limit of all pieces of one request, in bytes. A command has about 4 MiB at most. */
 export const PIECES_BYTES_MAX = 12 * 1024 * 1024;

@@ -8,7 +8,7 @@ import { clusterEntry, clusterList, fleet } from '../../../core/protocol/values/
 import { createSeededRandom } from '../../platform/random.ts';
 import { createSimPlatform } from '../../platform/simulated/sim-platform.ts';
 import { createSimScheduler } from '../../platform/simulated/sim-scheduler.ts';
-import { refuse } from '../service/refusal.ts';
+import { refuse } from '../service/requests/refusal.ts';
 import { decodeCommands } from './link-codec.ts';
 import { LinkSender } from './link-sender.ts';
 

@@ -10,8 +10,8 @@ import { Backoff } from '../../platform/backoff.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { sleep } from '../../platform/timers.ts';
-import type { Fleet, LinkAddress, LinkStatus } from '../service/cluster-link.ts';
-import type { Refusal } from '../service/refusal.ts';
+import type { Fleet, LinkAddress, LinkStatus } from '../service/context/cluster-link.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 import { encodeCommand } from './link-codec.ts';
 
 /** Commands that wait for one cluster, in bytes. Further ones are dropped. */

@@ -4,7 +4,7 @@ import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { LEVELS } from '../../../core/protocol/levels.ts';
 import { FORMER_TIMELINE, replacementOf } from '../fleet/cures.ts';
-import type { Inspection } from '../service/cluster-link.ts';
+import type { Inspection } from '../service/context/cluster-link.ts';
 import { settingsProblem } from './shared-settings.ts';
 
 /** So many conflicting definitions are named. */

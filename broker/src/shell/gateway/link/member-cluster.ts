@@ -7,7 +7,7 @@ import { type FleetEntry, type FleetList, isNewerList } from '../../../core/prot
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Status } from '../../../core/protocol/status.ts';
 import { clusterEntry, fleet } from '../../../core/protocol/values/fleet.ts';
-import type { Fleet, LinkAddress, Settings } from '../service/cluster-link.ts';
+import type { Fleet, LinkAddress, Settings } from '../service/context/cluster-link.ts';
 
 /** What the leader of a partition answers its own cluster. */
 export interface LeaderReport extends PartitionReport {

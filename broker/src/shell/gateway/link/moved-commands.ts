@@ -9,10 +9,10 @@ import type { DefinitionKeys } from '../fleet/definition-keys.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
 import { addToBatch, emptyBatch, encodeCommand, passAnswer } from '../fleet/forwarded-command.ts';
 import { locateAt, locateAtLost } from '../fleet/locate-keys.ts';
-import type { CommandRpc } from '../service/command-rpc.ts';
-import type { Locate } from '../service/moved-keys.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
-import type { Answered, ForwardOptions } from '../service/submit.ts';
+import type { CommandRpc } from '../service/context/command-rpc.ts';
+import type { Answered, ForwardOptions } from '../service/context/submit.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
+import type { Locate } from '../service/routing/moved-keys.ts';
 import type { Clusters } from './clusters.ts';
 
 export class MovedCommands {

@@ -3,7 +3,7 @@ import type { State } from '../../../core/engine/state/state.ts';
 import { entryOf, isLinked, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
-import type { Fleet } from '../service/cluster-link.ts';
+import type { Fleet } from '../service/context/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 import { adoptCommand, fleetCommand } from './member-cluster.ts';
 import { refuseReturn } from './returning-copies.ts';

@@ -7,8 +7,8 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Clock } from '../../platform/clock.ts';
-import type { LinkSenderId } from '../service/cluster-link.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
+import type { LinkSenderId } from '../service/context/cluster-link.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
 import type { Clusters } from './clusters.ts';
 import { nameOf } from './member-checks.ts';
 

@@ -1,6 +1,6 @@
 /** Which member of a fleet is avoided for its settings. */
 import { expect, test } from 'vitest';
-import type { Inspection } from '../service/cluster-link.ts';
+import type { Inspection } from '../service/context/cluster-link.ts';
 import { memberSettingsProblem } from './shared-settings.ts';
 
 test.each([

@@ -3,7 +3,7 @@ import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
 import type { InstanceLimitOptions } from '../../../core/protocol/values/partition.ts';
 import { partition } from '../../../core/protocol/values/partition.ts';
 import { isSameZone } from '../../platform/time-zones.ts';
-import type { Fleet, Inspection, Settings } from '../service/cluster-link.ts';
+import type { Fleet, Inspection, Settings } from '../service/context/cluster-link.ts';
 
 const TIME_ZONE = '--time-zone';
 

@@ -5,7 +5,7 @@ import { clusterEntry, clusterList, fleet } from '../../../core/protocol/values/
 import { createSeededRandom } from '../../platform/random.ts';
 import { createSimPlatform } from '../../platform/simulated/sim-platform.ts';
 import { createSimScheduler } from '../../platform/simulated/sim-scheduler.ts';
-import type { Fleet } from '../service/cluster-link.ts';
+import type { Fleet } from '../service/context/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 import { StartHold } from './start-hold.ts';
 

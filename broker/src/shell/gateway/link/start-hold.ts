@@ -8,7 +8,7 @@ import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { type Cancel, sleep, type Timers } from '../../platform/timers.ts';
-import type { Fleet, Inspection } from '../service/cluster-link.ts';
+import type { Fleet, Inspection } from '../service/context/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 
 /** Longest wait for the next answer of a cluster, and for what one that answers has not sent yet. Milliseconds. */

@@ -3,9 +3,9 @@
 import { type FleetEntry, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { Fleet, Inspection } from '../service/cluster-link.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
-import { scatter } from '../service/scatter.ts';
+import type { Fleet, Inspection } from '../service/context/cluster-link.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
+import { scatter } from '../service/routing/scatter.ts';
 import type { Clusters } from './clusters.ts';
 import { identityProblem, memberProblem, nameOf } from './member-checks.ts';
 

@@ -4,7 +4,7 @@
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { sleep, until } from '../../platform/timers.ts';
-import type { Refusal } from '../service/refusal.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 import { PROBE_MS } from './cluster-health.ts';
 import type { ClusterRoute, ProxyParts } from './cluster-route.ts';
 

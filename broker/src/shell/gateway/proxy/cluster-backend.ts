@@ -1,5 +1,5 @@
 /** How a proxy talks to one cluster: to one of ours by the stream of commands, to a foreign one by Zeebe's protocol. */
-import type { Refusal } from '../service/refusal.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 import type { ProxiedCluster } from './clusters.ts';
 
 /** Learns what the probes and answers of a cluster say about its health. */

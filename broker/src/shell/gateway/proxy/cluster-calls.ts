@@ -4,10 +4,10 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CallFailure, ChannelMethod } from '../fleet/channel.ts';
 import type { Caller } from '../service/authorization/caller.ts';
-import { merged, type QueryRpc } from '../service/query-rpc.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
-import { answersOf, gapsOf, type Replies, scatter } from '../service/scatter.ts';
-import type { Requester } from '../service/submit.ts';
+import type { Requester } from '../service/context/submit.ts';
+import { merged, type QueryRpc } from '../service/dispatch/query-rpc.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
+import { answersOf, gapsOf, type Replies, scatter } from '../service/routing/scatter.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
 import { missingNow, naming } from './queries/coverage.ts';
 

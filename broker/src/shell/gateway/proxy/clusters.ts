@@ -4,9 +4,9 @@ import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts
 import type { Cancel } from '../../platform/timers.ts';
 import type { Channel } from '../fleet/channel.ts';
 import type { DefinitionKeys } from '../fleet/definition-keys.ts';
-import type { CommandRpc } from '../service/command-rpc.ts';
-import type { Refusal } from '../service/refusal.ts';
-import type { Answered, ForwardOptions } from '../service/submit.ts';
+import type { CommandRpc } from '../service/context/command-rpc.ts';
+import type { Answered, ForwardOptions } from '../service/context/submit.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 import type { ClusterJobs } from './jobs/cluster-jobs.ts';
 
 /** How a proxy judges a cluster. `silent`: it does not answer. `down`: it refuses connections or calls, or is not the cluster of the list. */

@@ -3,8 +3,8 @@
  * commands by the tick in which they were sent, so a command needs no timer, and a proxy that stands still blames nobody.
  */
 import { type Status, status } from '../../../core/protocol/status.ts';
-import type { CommandRpc } from '../service/command-rpc.ts';
-import { type Operation, operations } from '../service/operations.ts';
+import type { CommandRpc } from '../service/context/command-rpc.ts';
+import { type Operation, operations } from '../service/operations/operations.ts';
 import { PROBE_MS } from './cluster-health.ts';
 
 /** Others can wait on purpose: for a listener, or for another cluster. */

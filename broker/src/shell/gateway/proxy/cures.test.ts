@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { status } from '../../../core/protocol/status.ts';
 import { deployResource } from '../service/commands/deploy-resource.ts';
 import { suspendJobType } from '../service/commands/suspension-commands.ts';
-import { submitCommand } from '../service/submit.ts';
+import { submitCommand } from '../service/context/submit.ts';
 import { proxyFleet } from './fleet-calls.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
 

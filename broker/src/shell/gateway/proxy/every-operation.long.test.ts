@@ -26,7 +26,7 @@ import { apis } from '../../api/rest/api.ts';
 import { servedBy } from '../../api/rest/operation.ts';
 import type { Schema } from '../../api/rest/shape.ts';
 import { ON_BEHALF_OF_HEADER } from '../service/authorization/on-behalf-of.ts';
-import { type Operation, operations } from '../service/operations.ts';
+import { type Operation, operations } from '../service/operations/operations.ts';
 
 /** These are about one cluster. All others must work. */
 const REFUSED: ReadonlySet<string> = new Set([

@@ -9,8 +9,8 @@ import { cancelProcessInstance } from '../service/commands/cancel-process-instan
 import { createProcessInstanceWithResult } from '../service/commands/create-process-instance-with-result.ts';
 import { processNotFound } from '../service/commands/creation-value.ts';
 import { publishMessage } from '../service/commands/publish-message.ts';
-import { refuse, rejected } from '../service/refusal.ts';
-import { submitCommand } from '../service/submit.ts';
+import { submitCommand } from '../service/context/submit.ts';
+import { refuse, rejected } from '../service/requests/refusal.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
 
 async function started(entries: readonly Partial<FleetEntry>[] = [{}, {}], site?: string): Promise<ScriptedFleet> {

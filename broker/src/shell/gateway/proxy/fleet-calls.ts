@@ -4,9 +4,9 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CallFailure, ChannelMethod } from '../fleet/channel.ts';
 import { listMessage, listOfMessage } from '../fleet/fleet-list.ts';
-import type { FleetService } from '../service/admin/fleet-service.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
-import type { Requester } from '../service/submit.ts';
+import type { FleetService } from '../service/context/fleet-service.ts';
+import type { Requester } from '../service/context/submit.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
 import type { FleetClusters } from './fleet-clusters.ts';
 
 /** A change waits for other clusters, ms. */

@@ -5,7 +5,7 @@ import { CanceledJobFeedService } from '../../../gen/proto/millrace/fleet/v1/can
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import type { CallFailure } from '../fleet/channel.ts';
 import type { Caller } from '../service/authorization/caller.ts';
-import type { CancelFeed } from '../service/jobs/canceled-jobs.ts';
+import type { CancelFeed } from '../service/context/canceled-jobs.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
 
 /** Pause before a stream that has ended is opened again, ms. */

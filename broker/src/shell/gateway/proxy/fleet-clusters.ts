@@ -9,7 +9,7 @@ import { atEndOfRound } from '../../platform/event-loop.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import type { CallFailure } from '../fleet/channel.ts';
 import { listOfMessage } from '../fleet/fleet-list.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
 import { catchUp } from './catch-up.ts';
 import { PROBE_MS } from './cluster-health.ts';
 import { ClusterRoute, type ProxyParts } from './cluster-route.ts';

@@ -2,7 +2,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { SessionsService } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { PostRefresh } from '../service/authorization/refresh-board.ts';
-import type { Refusal } from '../service/refusal.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 import { callCluster } from './cluster-calls.ts';
 import type { Clusters } from './clusters.ts';
 

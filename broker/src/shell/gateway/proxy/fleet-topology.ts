@@ -10,7 +10,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { brokerVersion } from '../../platform/version.ts';
 import type { CallFailure } from '../fleet/channel.ts';
-import type { BrokerView, TopologyView } from '../service/gateway-context.ts';
+import type { BrokerView, TopologyView } from '../service/context/gateway-context.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
 
 /** The clusters are asked this often, and after each change of the list or of their health, ms. */

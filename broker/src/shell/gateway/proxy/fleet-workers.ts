@@ -5,11 +5,11 @@
 
 import { type ConnectedWorker, WorkersService } from '@millrace/proto/v1/workers';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { Refusal } from '../service/refusal.ts';
-import { answersOf, denialOf, gapsOf } from '../service/scatter.ts';
-import type { LocalWorkers } from '../service/workers/local-workers.ts';
+import type { LocalWorkers } from '../service/context/local-workers.ts';
+import { inOrderOfTime, visibleTenants, type WorkerQueries } from '../service/context/worker-queries.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
+import { answersOf, denialOf, gapsOf } from '../service/routing/scatter.ts';
 import { localWorkers, mergeWorkers, openJobTypes, shortened } from '../service/workers/worker-list.ts';
-import { inOrderOfTime, visibleTenants, type WorkerQueries } from '../service/workers/worker-queries.ts';
 import { callClusters } from './cluster-calls.ts';
 import type { Clusters } from './clusters.ts';
 import { clusterOfKey, lookUpAll, naming } from './queries/coverage.ts';

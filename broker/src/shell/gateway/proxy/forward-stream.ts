@@ -7,8 +7,8 @@ import { TransientMap } from '../../platform/transient-map.ts';
 import type { CallFailure, Channel, ChannelStream } from '../fleet/channel.ts';
 import { BATCH_BYTES, forwardMethod } from '../fleet/forward-method.ts';
 import { addToBatch, emptyBatch, type Outgoing, passAnswer } from '../fleet/forwarded-command.ts';
-import { refuse } from '../service/refusal.ts';
-import type { Answered } from '../service/submit.ts';
+import type { Answered } from '../service/context/submit.ts';
+import { refuse } from '../service/requests/refusal.ts';
 
 /** Bytes of a command in a batch beside its request, its actor and its caller, at most. */
 const ENVELOPE_BYTES = 128;

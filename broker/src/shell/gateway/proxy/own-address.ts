@@ -1,6 +1,6 @@
 /** The refusal of an operation that is about one cluster, and that a proxy therefore does not serve. */
 import { status } from '../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
+import { type Refusal, refuse } from '../service/requests/refusal.ts';
 import type { Clusters } from './clusters.ts';
 
 export function notInProxy(operation: string, { all }: Pick<Clusters, 'all'>): Refusal {

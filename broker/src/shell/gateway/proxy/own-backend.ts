@@ -6,9 +6,9 @@ import type { ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forwa
 import type { CallFailure, Channel } from '../fleet/channel.ts';
 import { type DefinitionKeys } from '../fleet/definition-keys.ts';
 import { encodeCommand, type Outgoing } from '../fleet/forwarded-command.ts';
-import type { CommandRpc } from '../service/command-rpc.ts';
-import type { Refusal } from '../service/refusal.ts';
-import type { Answered, ForwardOptions } from '../service/submit.ts';
+import type { CommandRpc } from '../service/context/command-rpc.ts';
+import type { Answered, ForwardOptions } from '../service/context/submit.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 import type { ClusterBackend, HealthSigns } from './cluster-backend.ts';
 import { ForwardStream } from './forward-stream.ts';
 

@@ -22,9 +22,9 @@ import { type CallFailure, type Channel, type ChannelStream, unaryCall } from '.
 import { pausedProblem } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
 import { createProcessInstance } from '../service/commands/create-process-instance.ts';
-import type { ServiceContext } from '../service/gateway-context.ts';
-import type { Refusal } from '../service/refusal.ts';
-import { submitCommand } from '../service/submit.ts';
+import type { ServiceContext } from '../service/context/gateway-context.ts';
+import { submitCommand } from '../service/context/submit.ts';
+import type { Refusal } from '../service/requests/refusal.ts';
 import { openProxyService, type ProxyContext } from './proxy-context.ts';
 
 export class ScriptedCluster {

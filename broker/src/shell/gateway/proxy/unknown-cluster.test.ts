@@ -6,9 +6,9 @@ import type { FleetEntry } from '../../../core/protocol/fleet-list.ts';
 import { partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { completeJob } from '../service/commands/complete-job.ts';
-import { allPositions } from '../service/queries.ts';
+import { submitCommand } from '../service/context/submit.ts';
+import { allPositions } from '../service/dispatch/queries.ts';
 import { cancelRuns, retryRuns } from '../service/runs/many-runs.ts';
-import { submitCommand } from '../service/submit.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
 
 const key = wireKey(partitionNumber(2, 1), 9);

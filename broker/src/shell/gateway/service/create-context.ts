@@ -8,16 +8,16 @@ import { type Random, systemRandom } from '../../platform/random.ts';
 import { SameDelay } from '../../platform/same-delay.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { moveClock } from './admin/clock-move.ts';
-import type { ClockControl, ClusterView, GatewayContext } from './gateway-context.ts';
-import { GatewayMetrics } from './gateway-metrics.ts';
-import { CanceledJobs, partitionCancelFeed } from './jobs/canceled-jobs.ts';
+import { CanceledJobs, partitionCancelFeed } from './context/canceled-jobs.ts';
+import type { ClockControl, ClusterView, GatewayContext } from './context/gateway-context.ts';
+import { GatewayMetrics } from './context/gateway-metrics.ts';
+import { LocalWorkers } from './context/local-workers.ts';
+import { clusterRepairs } from './context/repairs.ts';
+import { PartitionSubmission } from './dispatch/partition-submission.ts';
+import { queryCluster } from './dispatch/query-rpc.ts';
 import { partitionSources } from './jobs/partition-sources.ts';
-import { PartitionSubmission } from './partition-submission.ts';
-import { queryCluster } from './query-rpc.ts';
-import { clusterRepairs } from './repairs.ts';
-import { Router } from './router.ts';
+import { Router } from './routing/router.ts';
 import { clusterWorkers } from './workers/cluster-workers.ts';
-import { LocalWorkers } from './workers/local-workers.ts';
 
 /** Default time-out of a command, ms. */
 export const COMMAND_TIMEOUT_MS = 15_000;

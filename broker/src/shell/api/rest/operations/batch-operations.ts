@@ -10,9 +10,9 @@ import type { ChosenItems } from '../../../gateway/service/batch-operations/item
 import { type Choice, chosenItems } from '../../../gateway/service/batch-operations/items.ts';
 import { sourcePartitions } from '../../../gateway/service/batch-operations/move-plan.ts';
 import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../gateway/service/batch-operations/start-batch.ts';
-import { type OperationName, operations } from '../../../gateway/service/operations.ts';
-import { changeableInstance, scopeOf } from '../../../gateway/service/queries.ts';
-import type { BatchChange } from '../../../gateway/service/repairs.ts';
+import type { BatchChange } from '../../../gateway/service/context/repairs.ts';
+import { changeableInstance, scopeOf } from '../../../gateway/service/dispatch/queries.ts';
+import { type OperationName, operations } from '../../../gateway/service/operations/operations.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import {

@@ -1,9 +1,9 @@
 /** Operations about the cluster: topology, status, clock, and who the caller is. */
 
 import type { ClockMove } from '../../../gateway/service/admin/clock-move.ts';
-import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
-import { operations } from '../../../gateway/service/operations.ts';
-import { DEFAULT_TENANT } from '../../../gateway/service/request-fields.ts';
+import type { ServiceContext } from '../../../gateway/service/context/gateway-context.ts';
+import { operations } from '../../../gateway/service/operations/operations.ts';
+import { DEFAULT_TENANT } from '../../../gateway/service/requests/request-fields.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { actorOf, type Operation, type RestReply, type RestRequest, readBody, requesterOf, writeJson } from '../operation.ts';

@@ -6,7 +6,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { ITEMS_MAX } from '../../../gateway/service/commands/create-instances.ts';
 import { enqueueJob, enqueueJobs } from '../../../gateway/service/enqueue/enqueue-jobs.ts';
 import { getResult } from '../../../gateway/service/enqueue/get-result.ts';
-import { receivedRefusal } from '../../../gateway/service/status-details.ts';
+import { receivedRefusal } from '../../../gateway/service/requests/status-details.ts';
 import { POSITION_HEADER, positionText } from '../../http/position-header.ts';
 import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';

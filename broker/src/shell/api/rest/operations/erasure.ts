@@ -5,7 +5,7 @@ import { eraseStep, type Findings, findErasable } from '../../../gateway/service
 import { erasureDenial } from '../../../gateway/service/erasure/erasure-denial.ts';
 import { isRunning } from '../../../gateway/service/erasure/history-search.ts';
 import { subjectOf } from '../../../gateway/service/erasure/subject.ts';
-import { refuse } from '../../../gateway/service/refusal.ts';
+import { refuse } from '../../../gateway/service/requests/refusal.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { positionsFrom } from '../connection-writes.ts';

@@ -6,7 +6,7 @@ import { fromJson, toJson } from '../../../../core/feel/json.ts';
 import { entriesOf, type FeelValue, isContext } from '../../../../core/feel/value.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { evaluateDecision } from '../../../gateway/service/commands/evaluate-decision.ts';
-import { checkedVariables } from '../../../gateway/service/request-fields.ts';
+import { checkedVariables } from '../../../gateway/service/requests/request-fields.ts';
 import { invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { command, type HistoryContext, JsonText, type Operation, type RestRequest, readBody, writeJson } from '../operation.ts';
 import { asker } from '../queries/ask.ts';

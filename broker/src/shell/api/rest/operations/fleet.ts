@@ -2,9 +2,9 @@
 import { type ClusterReport, type ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { CLUSTERS_MAX } from '../../../../core/protocol/fleet-list.ts';
 import { listOfMessage } from '../../../gateway/fleet/fleet-list.ts';
-import type { FleetService } from '../../../gateway/service/admin/fleet-service.ts';
 import type { FleetJson, ReportJson } from '../../../gateway/service/admin/fleet-state.ts';
 import { fleetWarnings } from '../../../gateway/service/admin/fleet-warnings.ts';
+import type { FleetService } from '../../../gateway/service/context/fleet-service.ts';
 import { accepted, invalidRequest, RequestError } from '../../http/problem-document.ts';
 import { type Operation, type RestContext, type RestRequest, readBody, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, nullable, object, optional, type Shape, text, word } from '../shape.ts';

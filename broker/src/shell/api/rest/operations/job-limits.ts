@@ -1,7 +1,7 @@
 /** Sets, removes and lists the limits of job types. A job type can be any text, so it is in no path. */
 
 import { removeJobLimit, setJobLimit } from '../../../gateway/service/commands/job-limit-commands.ts';
-import { listJobLimits } from '../../../gateway/service/list-job-limits.ts';
+import { listJobLimits } from '../../../gateway/service/queries/list-job-limits.ts';
 import { accepted } from '../../http/problem-document.ts';
 import { command, type Operation, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, object, optional, text } from '../shape.ts';

@@ -1,5 +1,5 @@
 /** Tells the web page the options that concern it. */
-import { operations } from '../../../gateway/service/operations.ts';
+import { operations } from '../../../gateway/service/operations/operations.ts';
 import { type Operation, writeJson } from '../operation.ts';
 import { nullable, object, text } from '../shape.ts';
 

@@ -1,5 +1,5 @@
 /** Tells callers what they may do, so that the web page offers nothing else. */
-import { operations } from '../../../gateway/service/operations.ts';
+import { operations } from '../../../gateway/service/operations/operations.ts';
 import { type Operation, writeJson } from '../operation.ts';
 import { list, nullable, object, optional, text } from '../shape.ts';
 

@@ -1,7 +1,7 @@
 /** Tells `millrace sweep` which objects of the codec are needed. */
 import { status } from '../../../../core/protocol/status.ts';
-import { partialViewDenial } from '../../../gateway/service/referenced-objects.ts';
-import { refuse } from '../../../gateway/service/refusal.ts';
+import { partialViewDenial } from '../../../gateway/service/queries/referenced-objects.ts';
+import { refuse } from '../../../gateway/service/requests/refusal.ts';
 import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, object, optional, text } from '../shape.ts';

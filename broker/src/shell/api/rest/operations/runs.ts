@@ -12,8 +12,9 @@ import type {
 } from '@millrace/proto/v1/runs';
 import { plainResult } from '../../../../core/protocol/run-result.ts';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
-import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
-import type { OperationName } from '../../../gateway/service/operations.ts';
+import type { ServiceContext } from '../../../gateway/service/context/gateway-context.ts';
+import type { Requester } from '../../../gateway/service/context/submit.ts';
+import type { OperationName } from '../../../gateway/service/operations/operations.ts';
 import { deleteRun, deleteRuns } from '../../../gateway/service/runs/delete-runs.ts';
 import { followRun } from '../../../gateway/service/runs/follow-run.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
@@ -21,7 +22,6 @@ import { cancelRun, getRun, retryRunWith } from '../../../gateway/service/runs/o
 import { sendToRun } from '../../../gateway/service/runs/send-to-run.ts';
 import type { Narrowed } from '../../../gateway/service/runs/state-only-runs.ts';
 import { watchRuns } from '../../../gateway/service/runs/watch-runs.ts';
-import type { Requester } from '../../../gateway/service/submit.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { cursorOf, EVENT_STREAM, eventStream } from '../event-stream.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';

@@ -17,7 +17,7 @@ import type {
   Search,
 } from '../../../downstream/read-model/queries.ts';
 import { allItems, both } from '../../../downstream/read-model/whole-searches.ts';
-import { NO_HISTORY, refusalOfQuery } from '../../../gateway/service/queries.ts';
+import { NO_HISTORY, refusalOfQuery } from '../../../gateway/service/dispatch/queries.ts';
 import { invalidRequest, RequestError, refusedRequest } from '../../http/problem-document.ts';
 import { positionsFrom } from '../connection-writes.ts';
 import { type Described, type HistoryContext, type Operation, queryOptionsOf, type RestRequest, writeJson } from '../operation.ts';

@@ -16,7 +16,7 @@ import { definitionKeysOf } from '../../../gateway/fleet/definition-keys.ts';
 import { oldestOf } from '../../../gateway/proxy/queries/change-notices.ts';
 import { askCluster } from '../../../gateway/proxy/queries/cluster-answers.ts';
 import { clusterOfPartition } from '../../../gateway/proxy/queries/coverage.ts';
-import { type Refusal, refuse } from '../../../gateway/service/refusal.ts';
+import { type Refusal, refuse } from '../../../gateway/service/requests/refusal.ts';
 import type { HistoryContext } from '../operation.ts';
 
 export class MovedHistories {

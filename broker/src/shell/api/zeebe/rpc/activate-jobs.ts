@@ -1,10 +1,10 @@
 /** ActivateJobs: sends waiting jobs of a type, or waits until there are some. */
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../../gateway/service/context/gateway-context.ts';
 import { jobSubscription } from '../../../gateway/service/jobs/job-request.ts';
 import { LongPoll, type PollCaller } from '../../../gateway/service/jobs/long-poll.ts';
-import type { Refusal } from '../../../gateway/service/refusal.ts';
+import type { Refusal } from '../../../gateway/service/requests/refusal.ts';
 import { grpcError } from '../../grpc/grpc-error.ts';
 import { callerOf, onExpiry, userAgentOf } from '../../grpc/guarded-services.ts';
 import type { ServerStreamingCall, ServerStreamingHandler } from '../../wire/calls.ts';

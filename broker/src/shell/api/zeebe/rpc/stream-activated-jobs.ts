@@ -3,9 +3,9 @@
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
+import type { ServiceContext } from '../../../gateway/service/context/gateway-context.ts';
 import { jobSubscription } from '../../../gateway/service/jobs/job-request.ts';
-import { type Refusal, refuse } from '../../../gateway/service/refusal.ts';
+import { type Refusal, refuse } from '../../../gateway/service/requests/refusal.ts';
 import { grpcError } from '../../grpc/grpc-error.ts';
 import { callerOf } from '../../grpc/guarded-services.ts';
 import type { ServerStreamingHandler } from '../../wire/calls.ts';

@@ -9,7 +9,7 @@ import {
   type TopologyRequest,
   type TopologyResponse,
 } from '@millrace/proto/gateway';
-import type { BrokerView, ServiceContext } from '../../../gateway/service/gateway-context.ts';
+import type { BrokerView, ServiceContext } from '../../../gateway/service/context/gateway-context.ts';
 import type { UnaryHandler } from '../../wire/calls.ts';
 
 const roles = { leader: Role.LEADER, follower: Role.FOLLOWER, learner: Role.FOLLOWER, inactive: Role.INACTIVE } as const;

@@ -3,8 +3,8 @@
 import { status } from '../../../../core/protocol/status.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Timers } from '../../../platform/timers.ts';
-import type { CommandRpc } from '../../service/command-rpc.ts';
-import type { Answered, ForwardOptions } from '../../service/submit.ts';
+import type { CommandRpc } from '../../service/context/command-rpc.ts';
+import type { Answered, ForwardOptions } from '../../service/context/submit.ts';
 import type { ClusterBackend, HealthSigns } from '../cluster-backend.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 import type { ClusterJobs } from '../jobs/cluster-jobs.ts';

@@ -6,11 +6,11 @@ import { status } from '../../../../core/protocol/status.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { CALL_TIMEOUT_MS, type ChannelMethod } from '../../fleet/channel.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
-import type { CommandRpc } from '../../service/command-rpc.ts';
-import type { OfJob } from '../../service/jobs/job-command.ts';
-import type { Operation } from '../../service/operations.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import { durationMs } from '../../service/request-fields.ts';
+import type { OfJob } from '../../service/commands/job-command.ts';
+import type { CommandRpc } from '../../service/context/command-rpc.ts';
+import type { Operation } from '../../service/operations/operations.ts';
+import { type Refusal, refuse } from '../../service/requests/refusal.ts';
+import { durationMs } from '../../service/requests/request-fields.ts';
 import type { ForeignGateway } from './foreign-gateway.ts';
 import type { ForeignLeases } from './foreign-leases.ts';
 

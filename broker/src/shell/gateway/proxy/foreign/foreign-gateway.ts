@@ -6,7 +6,7 @@ import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Cancel } from '../../../platform/timers.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../../fleet/channel.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
+import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import { clusterOfKey, KeyShift } from './foreign-keys.ts';
 
 /** Versions of Zeebe that lack UpdateJobTimeout. */

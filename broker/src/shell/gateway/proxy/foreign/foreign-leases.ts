@@ -7,7 +7,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type Status, status } from '../../../../core/protocol/status.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { sleep, type Timers } from '../../../platform/timers.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 import type { RelayedJob } from '../jobs/cluster-jobs.ts';
 import type { ForeignGateway } from './foreign-gateway.ts';
 

@@ -9,7 +9,7 @@ import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
 import type { Channel, StreamListener } from '../../fleet/channel.ts';
 import { Caller } from '../../service/authorization/caller.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 import type { RelayedJob } from '../jobs/cluster-jobs.ts';
 import { ForeignGateway } from './foreign-gateway.ts';
 import { KeyShift } from './foreign-keys.ts';

@@ -7,9 +7,9 @@ import { createSimClock } from '../../../platform/simulated/sim-clock.ts';
 import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
-import { GatewayMetrics } from '../../service/gateway-metrics.ts';
-import type { Refusal } from '../../service/refusal.ts';
-import type { Submit } from '../../service/submit.ts';
+import { GatewayMetrics } from '../../service/context/gateway-metrics.ts';
+import type { Submit } from '../../service/context/submit.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 import type { Clusters } from '../clusters.ts';
 import { withForeignClusters } from './foreign-routing.ts';
 

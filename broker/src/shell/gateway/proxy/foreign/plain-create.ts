@@ -1,7 +1,7 @@
 /** Which new instances a foreign cluster can take. */
 import type { CreateProcessInstanceRequest } from '@millrace/proto/gateway';
 import type { Caller } from '../../service/authorization/caller.ts';
-import type { Operation } from '../../service/operations.ts';
+import type { Operation } from '../../service/operations/operations.ts';
 
 /** The forms of a request for an instance. */
 interface Creation extends Partial<CreateProcessInstanceRequest> {

@@ -5,7 +5,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { InspectMemberRequest, LinkService, type StartEvent } from '../../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { CallFailure } from '../../fleet/channel.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
+import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import type { Clusters } from '../clusters.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** How a proxy gets jobs from one cluster: over a feed from ours, and by polls from foreign ones. */
 import { ActivateJobsRequest } from '@millrace/proto/gateway';
-import type { JobSelection } from '../../service/jobs/job-source.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { JobSelection } from '../../service/context/job-source.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 
 /** A job that a cluster has leased to this proxy. It must be confirmed or given back, once. */
 export interface RelayedJob {

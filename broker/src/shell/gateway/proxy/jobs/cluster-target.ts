@@ -6,9 +6,9 @@ import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { Random } from '../../../platform/random.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';
-import type { GatewayMetrics } from '../../service/gateway-metrics.ts';
-import type { JobSelection, JobTarget, Reach, SourceSubscription } from '../../service/jobs/job-source.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { GatewayMetrics } from '../../service/context/gateway-metrics.ts';
+import type { JobSelection, JobTarget, Reach, SourceSubscription } from '../../service/context/job-source.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 import type { ClusterJobs, Offer, OfferListener, RelayedJob } from './cluster-jobs.ts';
 
 /** How long a cluster that does not answer keeps credits from the others, ms. A slow one gets three times its usual time. */

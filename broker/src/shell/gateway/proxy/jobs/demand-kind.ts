@@ -2,10 +2,10 @@
 
 import { type Candidate, divideJobs } from '../../../partition/replica/jobs/divide-jobs.ts';
 import type { JobDemand } from '../../../partition/replica/partition.ts';
+import type { JobSelection, SourceSubscription } from '../../service/context/job-source.ts';
 import { CreditPool, type PoolTuning } from '../../service/jobs/credit-pool/credit-pool.ts';
 import type { Lane } from '../../service/jobs/credit-pool/lane.ts';
 import type { Member } from '../../service/jobs/credit-pool/member.ts';
-import type { JobSelection, SourceSubscription } from '../../service/jobs/job-source.ts';
 import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
 import { ANSWER_TIMEOUT_MS_MAX, ClusterTarget, type DemandParts, type TargetHost } from './cluster-target.ts';
 

@@ -4,7 +4,7 @@ import type { FeedRequest } from '../../../../gen/proto/millrace/fleet/v1/job_fe
 import { atEndOfRound } from '../../../platform/event-loop.ts';
 import type { Channel } from '../../fleet/channel.ts';
 import { definitionKeysOf } from '../../fleet/definition-keys.ts';
-import type { JobSelection } from '../../service/jobs/job-source.ts';
+import type { JobSelection } from '../../service/context/job-source.ts';
 import type { Offer } from './cluster-jobs.ts';
 import { Feeds } from './feeds.ts';
 

@@ -2,7 +2,7 @@
 import { ActivatedJob } from '@millrace/proto/gateway';
 import type { JobDemand } from '../../../partition/replica/partition.ts';
 import type { Cancel } from '../../../platform/timers.ts';
-import type { JobDetails, JobSource, JobSources, SourceSubscription } from '../../service/jobs/job-source.ts';
+import type { JobDetails, JobSource, JobSources, SourceSubscription } from '../../service/context/job-source.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
 import type { DemandParts } from './cluster-target.ts';

@@ -18,11 +18,11 @@ import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import type { Channel, ChannelStream, StreamListener } from '../../fleet/channel.ts';
 import type { DefinitionKeys } from '../../fleet/definition-keys.ts';
+import type { ClusterView } from '../../service/context/gateway-context.ts';
+import type { JobSelection } from '../../service/context/job-source.ts';
 import { createGatewayContext } from '../../service/create-context.ts';
-import type { ClusterView } from '../../service/gateway-context.ts';
-import type { JobSelection } from '../../service/jobs/job-source.ts';
 import { LongPoll } from '../../service/jobs/long-poll.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 import type { ClusterHealth, ProxiedCluster } from '../clusters.ts';
 import { FleetJobs } from './fleet-jobs.ts';
 

@@ -10,9 +10,9 @@ import type { QuestionOptions } from '../../../downstream/read-model/queries.ts'
 import type { StreamListener } from '../../fleet/channel.ts';
 import { definitionKeysOf } from '../../fleet/definition-keys.ts';
 import { Caller } from '../../service/authorization/caller.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
+import type { GatewayContext } from '../../service/context/gateway-context.ts';
 import { answerProxy } from '../../service/proxied/queries.ts';
-import { refuse } from '../../service/refusal.ts';
+import { refuse } from '../../service/requests/refusal.ts';
 import type { Clusters } from '../clusters.ts';
 import type { ChangeNotices } from './change-notices.ts';
 import { ClusterAnswers } from './cluster-answers.ts';

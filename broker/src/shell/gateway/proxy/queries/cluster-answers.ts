@@ -10,8 +10,8 @@ import type { Question } from '../../../downstream/read-model/queries/thread-mes
 import type { Freshness, MissingCluster, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/queries.ts';
 import { fromJson } from '../../../downstream/read-model/remote-queries.ts';
 import { Caller } from '../../service/authorization/caller.ts';
-import type { Refusal } from '../../service/refusal.ts';
-import { answersOf, type Replies, scatter } from '../../service/scatter.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
+import { answersOf, type Replies, scatter } from '../../service/routing/scatter.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { type ChangeNotices, oldestOf } from './change-notices.ts';
 import { clusterOfPartition, lookUpAll, missingNow, naming, onlyClusterOf, uncovered } from './coverage.ts';

@@ -8,7 +8,7 @@ import { DEFINITION_KEYS } from '../../../downstream/read-model/queries/columns.
 import { isObject } from '../../../downstream/read-model/queries/conditions.ts';
 import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
 import type { MissingCluster } from '../../../downstream/read-model/queries.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 
 /** Keys that may be of another cluster than the item that has them. */

@@ -12,10 +12,10 @@ import { canChange, notChangeable } from '../../service/batch-operations/batch-r
 import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';
 import { type ChosenItems, ItemList, visitItems } from '../../service/batch-operations/item-list.ts';
 import { type BatchHead, itemRecords, type WrittenBatch } from '../../service/batch-operations/start-batch.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { BatchChange } from '../../service/repairs.ts';
-import { scatter } from '../../service/scatter.ts';
-import type { Requester } from '../../service/submit.ts';
+import type { BatchChange } from '../../service/context/repairs.ts';
+import type { Requester } from '../../service/context/submit.ts';
+import { type Refusal, refuse } from '../../service/requests/refusal.ts';
+import { scatter } from '../../service/routing/scatter.ts';
 import { callCluster } from '../cluster-calls.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { absentClusters, filtersOf, findParts, operationKeyOf, planOfPart } from './batch-parts.ts';

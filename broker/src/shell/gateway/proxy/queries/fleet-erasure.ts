@@ -2,9 +2,9 @@
 import { clusterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import type { Repairs } from '../../service/context/repairs.ts';
 import { seesAllTenants } from '../../service/erasure/erasure-denial.ts';
-import type { Refusal } from '../../service/refusal.ts';
-import type { Repairs } from '../../service/repairs.ts';
+import type { Refusal } from '../../service/requests/refusal.ts';
 import { callCluster, changeEveryCluster } from '../cluster-calls.ts';
 import type { Clusters } from '../clusters.ts';
 import { naming } from './coverage.ts';

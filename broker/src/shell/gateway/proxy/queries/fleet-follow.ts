@@ -7,7 +7,7 @@ import type { CallFailure } from '../../fleet/channel.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
 import type { FollowCall, FollowOutput } from '../../service/records/follow.ts';
 import { type FollowContext, type FollowTargets, followTargets } from '../../service/records/follow-targets.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
+import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import { refusalOfCluster } from '../cluster-calls.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { clusterOfPartition, lookUpAll, naming, uncovered } from './coverage.ts';

@@ -3,9 +3,9 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { firstObjectIds, OBJECT_IDS_MAX, STATE_SEARCH_MS_MAX } from '../../../partition/replica/state/referenced-objects.ts';
-import type { ObjectPage, ObjectSearch } from '../../service/referenced-objects.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { Requester } from '../../service/submit.ts';
+import type { Requester } from '../../service/context/submit.ts';
+import type { ObjectPage, ObjectSearch } from '../../service/queries/referenced-objects.ts';
+import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import type { Clusters } from '../clusters.ts';
 import { missingNow, naming } from './coverage.ts';
 

@@ -1,7 +1,7 @@
 /** Reads an answer that a cluster sends as the pieces of one JSON text. */
 import { status } from '../../../../core/protocol/status.ts';
 import type { CallOptions, ChannelMethod } from '../../fleet/channel.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
+import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 
 /** Largest answer, bytes. A page has 16 MiB of texts, and JSON can need several bytes for one character. */

@@ -12,12 +12,12 @@ import { clusterEntry, clusterList } from '../../../../core/protocol/values/flee
 import { createSeededRandom } from '../../../platform/random.ts';
 import { createSimPlatform } from '../../../platform/simulated/sim-platform.ts';
 import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts';
-import type { CommandRpc } from '../../service/command-rpc.ts';
 import { createProcessInstance } from '../../service/commands/create-process-instance.ts';
 import { correlate } from '../../service/commands/message-commands.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
+import type { CommandRpc } from '../../service/context/command-rpc.ts';
 import { enqueueItem } from '../../service/enqueue/enqueue-jobs.ts';
-import { type Refusal, refuse, rejected } from '../../service/refusal.ts';
+import { type Refusal, refuse, rejected } from '../../service/requests/refusal.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 import { TextCall } from './keyed-call.ts';
 import { subjectOf } from './subject.ts';

@@ -5,12 +5,12 @@ import type { EnqueueJobRequest } from '@millrace/proto/v1/jobs';
 import { textOfMessage } from '../../../../core/protocol/text-owner.ts';
 import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import type { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
-import type { CommandRpc } from '../../service/command-rpc.ts';
 import { correlate, publish } from '../../service/commands/message-commands.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
+import { runById } from '../../service/commands/run-commands.ts';
+import type { CommandRpc } from '../../service/context/command-rpc.ts';
 import { commandIdOf } from '../../service/enqueue/enqueue-command.ts';
 import { enqueueItem, enqueueOne } from '../../service/enqueue/enqueue-jobs.ts';
-import { runById } from '../../service/runs/run-commands.ts';
 
 export interface Subject {
   /** `creation`: a create or a conditional evaluation. */

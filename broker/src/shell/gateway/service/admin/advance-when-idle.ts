@@ -5,9 +5,9 @@ import { status } from '../../../../core/protocol/status.ts';
 import type { ActiveJob, Activity } from '../../../partition/replica/activity.ts';
 import { CLOCK_MS_MAX } from '../../../platform/controlled-clock.ts';
 import { sleep } from '../../../platform/timers.ts';
-import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import type { GatewayContext, ServiceContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
 const TIMEOUT_MS_MAX = 600_000;

@@ -2,8 +2,8 @@
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** Times are milliseconds since 1970. Partitions have the numbers that are in keys. */
 export interface TakenBackup {

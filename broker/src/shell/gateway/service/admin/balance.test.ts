@@ -7,8 +7,8 @@ import { PartitionList } from '../../../partition/replica/partition-list.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import { Caller } from '../authorization/caller.ts';
+import type { BrokerView, ChangeProblem } from '../context/gateway-context.ts';
 import { createGatewayContext } from '../create-context.ts';
-import type { BrokerView, ChangeProblem } from '../gateway-context.ts';
 import { FakePartition } from '../testing/fake-partition.ts';
 import { balanceReplicas } from './balance.ts';
 

@@ -4,14 +4,14 @@ import type { PinClockResponse } from '@millrace/proto/v1/commands';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { submitAll } from '../command-batch.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { ClockControl, GatewayContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { answersOf } from '../scatter.ts';
-import type { Requester } from '../submit.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { ClockControl, GatewayContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { submitAll } from '../dispatch/command-batch.ts';
+import { operations } from '../operations/operations.ts';
+import { positionToken } from '../requests/position-token.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { answersOf } from '../routing/scatter.ts';
 
 /** One move of the controlled clock. */
 export type ClockMove =

@@ -2,7 +2,7 @@
 
 import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
 import type { MessageMove } from '../../../partition/replica/partition-list.ts';
-import type { BrokerView, TopologyView } from '../gateway-context.ts';
+import type { BrokerView, TopologyView } from '../context/gateway-context.ts';
 import { type ZoneRisk, zoneRisks } from './zone-risks.ts';
 
 export interface ClusterState

@@ -4,9 +4,9 @@ import { status } from '../../../../core/protocol/status.ts';
 import { READ_MODEL } from '../../../downstream/exporters/exporter-spec.ts';
 import type { ExporterStatus } from '../../../downstream/exporters/exporter-thread.ts';
 import { EXPORTER_ACTIONS, type ExporterChange, type Exporters } from '../../../downstream/exporters/exporters.ts';
-import type { ClusterView, ExporterView } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import type { ClusterView, ExporterView } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** What these operations need of a broker. They need no gateway, so they work while the partitions recover. */
 export interface ExporterHost {

@@ -1,7 +1,7 @@
 /** Whom `finalize` believes. `app/rolling-upgrade.long.test.ts` has whole upgrades. */
 import { expect, test } from 'vitest';
 import { KnownBrokers } from '../../../cluster/view/known-brokers.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
 import { finalizeUpgrade } from './finalize-upgrade.ts';
 
 test.each([

@@ -5,12 +5,12 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { raiseLevelCommand } from '../../../cluster/replicas/raise-level.ts';
 import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
-import { submitAll } from '../command-batch.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { type Requester, submitCommand } from '../submit.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
+import { submitAll } from '../dispatch/command-batch.ts';
+import { operations } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 const steps = { name: 'FinalizeUpgrade', prepare: raiseLevelCommand, respond: (): object => ({}) };
 const raise: CommandRpc<number, object> = { ...steps, operation: operations.finalizeUpgrade };

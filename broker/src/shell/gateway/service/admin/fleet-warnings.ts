@@ -2,9 +2,9 @@
 import type { AddClusterRequest, AddClusterResponse, ClusterList, ForceHomeRequest } from '@millrace/proto/v1/fleet';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import type { Refusal } from '../refusal.ts';
+import type { FleetService, ListAfterwards } from '../context/fleet-service.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import { costOfForeign, costOfParting, risksOfForce, risksOfLoss, ZERO_WEIGHT } from './fleet-consequences.ts';
-import type { FleetService, ListAfterwards } from './fleet-service.ts';
 
 interface ClusterChange {
   readonly clusterId: number;

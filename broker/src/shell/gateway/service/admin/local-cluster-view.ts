@@ -9,7 +9,7 @@ import type { Member } from '../../../cluster/member.ts';
 import type { BrokerView, ExporterView } from '../../../cluster/view/broker-view.ts';
 import { BROKER_ANSWER_MS_MAX } from '../../../cluster/view/known-brokers.ts';
 import { brokerVersion } from '../../../platform/version.ts';
-import type { ClusterView } from '../gateway-context.ts';
+import type { ClusterView } from '../context/gateway-context.ts';
 import { countBrokers, wantedReplicas } from './wanted-replicas.ts';
 
 /** Longest wait of a probe or a scrape for other brokers, in milliseconds. Probes give up after a second by default. */

@@ -3,8 +3,8 @@ import type { AddPartitionsRequest, AddPartitionsResponse, AddReplicaRequest, Re
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { ChangeProblem, GatewayContext, ReplicaChanges } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { ChangeProblem, GatewayContext, ReplicaChanges } from '../context/gateway-context.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** Gives a broker a replica. DEADLINE_EXCEEDED means that the change goes on: repeat the call to wait. */
 export function addReplica({ partitionId, nodeId }: AddReplicaRequest, context: GatewayContext): Promise<object | Refusal> {

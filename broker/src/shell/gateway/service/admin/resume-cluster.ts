@@ -2,12 +2,12 @@
 import type { ResumeClusterResponse } from '@millrace/proto/v1/admin';
 import { status } from '../../../../core/protocol/status.ts';
 import { timeline } from '../../../../core/protocol/values/timeline.ts';
-import { submitAll } from '../command-batch.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { submitAll } from '../dispatch/command-batch.ts';
+import { operations } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 const resumePartition: CommandRpc<undefined, object> = {
   name: 'ResumeCluster',

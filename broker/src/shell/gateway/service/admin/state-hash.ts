@@ -3,9 +3,9 @@ import type { GetStateHashRequest, GetStateHashResponse } from '@millrace/proto/
 import { status } from '../../../../core/protocol/status.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { sleep } from '../../../platform/timers.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { positionToken } from '../position-token.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { positionToken } from '../requests/position-token.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** Default and limit of the wait for a position, and the time between two polls. In milliseconds. */
 const WAIT_MS = 5_000;

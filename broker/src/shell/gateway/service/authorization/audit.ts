@@ -1,6 +1,6 @@
 /** Names who administers. Backups, promotions and changes of replicas are no commands, so the log of records cannot. */
 import type { Logger } from '../../../platform/logger.ts';
-import type { Operation } from '../operations.ts';
+import type { Operation } from '../operations/operations.ts';
 import type { Caller } from './caller.ts';
 
 /** Writes a line of output for an allowed call that only administrators may make, unless it only reads. */

@@ -2,8 +2,8 @@
 
 import { status } from '../../../../core/protocol/status.ts';
 import type { VisiblePart } from '../../../downstream/read-model/queries.ts';
-import type { Operation, Permission, Requirement } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { Operation, Permission, Requirement } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 const GROUP = 'group:';
 /** Most groups that a refusal names. */

@@ -13,10 +13,10 @@ import { isAllowed } from '../../../../core/protocol/values/schedule.ts';
 import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import type { PositionToken, ReadModel, VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
-import { latestPosition } from '../latest-position.ts';
-import type { Operation } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { notAllowedTenant } from '../request-fields.ts';
+import type { Operation } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { notAllowedTenant } from '../requests/request-fields.ts';
+import { latestPosition } from '../routing/latest-position.ts';
 import type { Caller } from './caller.ts';
 
 /** Longest wait until the read model knows what was written before, ms. */

@@ -1,6 +1,6 @@
 /** Whose rate a command spends, and how long its caller is told to wait. */
 import { expect, test } from 'vitest';
-import { type Operation, operations } from '../operations.ts';
+import { type Operation, operations } from '../operations/operations.ts';
 import { type AccessRule, Caller } from './caller.ts';
 import { CommandRates, type RateRule } from './command-rates.ts';
 

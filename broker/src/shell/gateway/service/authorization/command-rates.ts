@@ -1,9 +1,9 @@
 /** Limits how many commands callers and tenants may give. Each gateway or proxy counts those that it gets. */
 import { status } from '../../../../core/protocol/status.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import type { Operation } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { isTenantId } from '../request-fields.ts';
+import type { Operation } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { isTenantId } from '../requests/request-fields.ts';
 import { type Caller, type RateCounter, rulesOf } from './caller.ts';
 
 /** The commands of so many milliseconds may come at once, and at least one. */

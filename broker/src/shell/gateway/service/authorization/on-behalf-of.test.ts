@@ -1,7 +1,7 @@
 /** Tests what a cluster allows a caller whom a proxy names. */
 import { expect, test } from 'vitest';
 import { status } from '../../../../core/protocol/status.ts';
-import { operations } from '../operations.ts';
+import { operations } from '../operations/operations.ts';
 import { type AccessRule, Caller } from './caller.ts';
 import { callerOnBehalf, onBehalfOfText } from './on-behalf-of.ts';
 

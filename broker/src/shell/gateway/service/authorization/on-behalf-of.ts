@@ -1,6 +1,6 @@
 /** A caller whom a proxy has identified, on their way to a cluster. */
 import { status } from '../../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import { type AccessRule, Caller, rulesOf } from './caller.ts';
 
 /** The header of a gRPC call that a proxy makes for somebody else. */

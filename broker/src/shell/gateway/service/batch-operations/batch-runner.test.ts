@@ -5,7 +5,7 @@ import { BatchOperations } from '../../../../core/engine/state/batch-operations.
 import { Residency } from '../../../../core/engine/state/residency.ts';
 import { UndoLog } from '../../../../core/engine/state/undo-log.ts';
 import { batchOperation } from '../../../../core/protocol/values/batch-operation.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
 import { BatchRunner } from './batch-runner.ts';
 
 /** Runs an endless operation for each entry of `tenantIds`, and returns how many items each has got. */

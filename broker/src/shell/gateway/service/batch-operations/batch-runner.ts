@@ -8,7 +8,7 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type Status, status } from '../../../../core/protocol/status.ts';
 import type { Cancel } from '../../../platform/timers.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
 import { changeBatchState, writeBatch } from './batch-records.ts';
 import { type BatchPlan, itemCommands } from './item-commands.ts';
 import { moveMessages } from './move-commands.ts';

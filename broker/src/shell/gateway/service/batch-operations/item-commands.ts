@@ -2,7 +2,6 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
-import type { CommandRpc } from '../command-rpc.ts';
 import { cancelProcessInstance } from '../commands/cancel-process-instance.ts';
 import { deleteHistory } from '../commands/delete-history.ts';
 import { migrateProcessInstance } from '../commands/migrate-process-instance.ts';
@@ -11,9 +10,10 @@ import { resolveIncident } from '../commands/resolve-incident.ts';
 import { setVariablesEverywhere } from '../commands/set-variables.ts';
 import { resumeProcessInstance, suspendProcessInstance } from '../commands/suspension-commands.ts';
 import { updateJobRetries } from '../commands/update-job-retries.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import type { Refusal } from '../refusal.ts';
-import { submitCommand } from '../submit.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { submitCommand } from '../context/submit.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import { moveItem } from './move-commands.ts';
 import type { MovePlan } from './move-plan.ts';
 

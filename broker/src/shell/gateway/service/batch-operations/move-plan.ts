@@ -4,7 +4,7 @@ import { ClusterState, type ListClustersResponse } from '@millrace/proto/v1/flee
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** The members of a plan for MOVE_PROCESS_INSTANCE. */
 export interface MovePlan {

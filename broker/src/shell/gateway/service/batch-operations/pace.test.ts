@@ -9,8 +9,8 @@ import { batchOperation } from '../../../../core/protocol/values/batch-operation
 import { createSeededRandom } from '../../../platform/random.ts';
 import { createSimPlatform } from '../../../platform/simulated/sim-platform.ts';
 import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { refuse } from '../refusal.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { refuse } from '../requests/refusal.ts';
 import { BatchRunner } from './batch-runner.ts';
 
 /** Runs an endless operation on a partition that needs `commandMs` for each command. */

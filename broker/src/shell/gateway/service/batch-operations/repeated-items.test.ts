@@ -1,7 +1,7 @@
 /** A command that is refused when it is repeated counts as done only if the history shows its effect. */
 import { expect, test } from 'vitest';
 import { status } from '../../../../core/protocol/status.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
 import { errorOfRepeat } from './repeated-items.ts';
 
 function gatewayWith(item: object | undefined): GatewayContext {

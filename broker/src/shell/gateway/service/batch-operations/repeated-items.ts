@@ -3,8 +3,8 @@ import { clusterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
-import { latestPosition } from '../latest-position.ts';
-import type { Refusal } from '../refusal.ts';
+import type { Refusal } from '../requests/refusal.ts';
+import { latestPosition } from '../routing/latest-position.ts';
 import type { ItemCall } from './item-commands.ts';
 
 /** Returns the error of the item; an empty one if it is done. Undefined: that cannot be told at present. */

@@ -3,12 +3,12 @@
 import { HandOverJobRequest, HandOverJobResponse, SaveCheckpointRequest, SaveCheckpointResponse } from '@millrace/proto/v1/attempts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { jobCommand } from '../jobs/job-command.ts';
-import { operations } from '../operations.ts';
-import { refuse } from '../refusal.ts';
-import { checkedVariables } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { refuse } from '../requests/refusal.ts';
+import { checkedVariables } from '../requests/request-fields.ts';
+import { jobCommand } from './job-command.ts';
 
 export const NO_TOKEN = refuse(status.INVALID_ARGUMENT, 'the lease token is missing: pass the jobLeaseToken of the activated job');
 

@@ -4,10 +4,10 @@ import { BroadcastSignalRequest, BroadcastSignalResponse } from '@millrace/proto
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { signal } from '../../../../core/protocol/values/trigger.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { checkedTenant, checkedVariables } from '../request-fields.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { checkedTenant, checkedVariables } from '../requests/request-fields.ts';
 
 /**
  * Any partition accepts the signal and sends it to the others. An empty name is allowed, as in

@@ -4,10 +4,10 @@ import { CancelProcessInstanceRequest, CancelProcessInstanceResponse } from '@mi
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { processInstance } from '../../../../core/protocol/values/process-instance.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { operationReferenceOf } from '../requests/request-fields.ts';
 
 export const cancelProcessInstance: CommandRpc<CancelProcessInstanceRequest, CancelProcessInstanceResponse> = {
   name: 'CancelProcessInstance',

@@ -3,12 +3,12 @@
 import { CompleteJobRequest, type CompleteJobResponse } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
-import { type Codec, commandCodec, OUTCOME } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { jobCommand, type OfJob } from '../jobs/job-command.ts';
-import { jobResult } from '../jobs/job-result.ts';
-import { operations } from '../operations.ts';
-import { checkedVariables } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { type Codec, commandCodec, OUTCOME } from '../requests/command-codec.ts';
+import { checkedVariables } from '../requests/request-fields.ts';
+import { jobCommand, type OfJob } from './job-command.ts';
+import { jobResult } from './job-result.ts';
 
 const NO_BYTES = Buffer.alloc(0);
 /** To make a reader and a buffer for no bytes takes as long as for a small message. */

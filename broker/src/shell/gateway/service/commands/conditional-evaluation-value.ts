@@ -4,9 +4,9 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../../../core/protocol/reasons.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { conditionalEvaluation } from '../../../../core/protocol/values/trigger.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { type Refusal, rejected } from '../refusal.ts';
-import { checkedTenant, checkedVariables, counterInPartition } from '../request-fields.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { type Refusal, rejected } from '../requests/refusal.ts';
+import { checkedTenant, checkedVariables, counterInPartition } from '../requests/request-fields.ts';
 
 /** Returns the value or a refusal. Without a definition key, all processes are evaluated. */
 export function conditionalEvaluationValue(

@@ -3,10 +3,10 @@
 import { DeployResourceRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { type Codec, commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import type { Router } from '../router.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { type Codec, commandCodec, OF_DEPLOYMENT } from '../requests/command-codec.ts';
+import type { Router } from '../routing/router.ts';
 import { deployResource } from './deploy-resource.ts';
 
 /** Only REST has this answer, and it shows keys as digits in any case. */

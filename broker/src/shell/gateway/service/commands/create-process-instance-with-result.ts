@@ -6,10 +6,10 @@
 import { CreateProcessInstanceWithResultRequest, CreateProcessInstanceWithResultResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { operationReferenceOf } from '../request-fields.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
+import { operationReferenceOf } from '../requests/request-fields.ts';
 import { creationValue, processNotFound } from './creation-value.ts';
 
 /**

@@ -3,10 +3,10 @@
 import { CreateProcessInstanceRequest, CreateProcessInstanceResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { operationReferenceOf } from '../request-fields.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
+import { operationReferenceOf } from '../requests/request-fields.ts';
 import { creationValue } from './creation-value.ts';
 
 /** Without a business id, any partition can create the instance. When one is full, the next one gets the command. */

@@ -7,10 +7,10 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../../../core/protocol/reasons.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { type Refusal, rejected } from '../refusal.ts';
-import { checkedTenant, checkedVariables, counterInPartition } from '../request-fields.ts';
-import type { Router } from '../router.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { type Refusal, rejected } from '../requests/refusal.ts';
+import { checkedTenant, checkedVariables, counterInPartition } from '../requests/request-fields.ts';
+import type { Router } from '../routing/router.ts';
 
 /**
  * Returns the value or a refusal. The variables are checked first, then the tenant. The process id

@@ -4,13 +4,13 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { historyDeletion } from '../../../../core/protocol/values/history-deletion.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { changeableInstance } from '../queries.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { operationReferenceOf } from '../request-fields.ts';
-import { type Requester, type WrittenCommand } from '../submit.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, type WrittenCommand } from '../context/submit.ts';
+import { changeableInstance } from '../dispatch/queries.ts';
+import { operations } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { operationReferenceOf } from '../requests/request-fields.ts';
 
 export interface DeleteHistoryRequest {
   readonly processInstanceKey: bigint;

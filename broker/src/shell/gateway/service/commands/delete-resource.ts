@@ -4,11 +4,11 @@ import { DeleteResourceRequest, DeleteResourceResponse } from '@millrace/proto/g
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { resourceDeletion } from '../../../../core/protocol/values/deployment.ts';
-import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { rejected } from '../refusal.ts';
-import { operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
+import { rejected } from '../requests/refusal.ts';
+import { operationReferenceOf } from '../requests/request-fields.ts';
 
 /**
  * The deployment partition processes it. A key of another partition that exists belongs to no

@@ -2,9 +2,9 @@
 
 import { DeployProcessRequest, DeployProcessResponse } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEPLOYMENT } from '../requests/command-codec.ts';
 import { deploymentCommand, processMetadata } from './deployment-command.ts';
 
 /** Deploys like DeployResource, but its response has no decisions and forms. */

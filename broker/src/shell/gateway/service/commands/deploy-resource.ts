@@ -4,11 +4,11 @@ import { type Deployment, DeployResourceRequest, DeployResourceResponse } from '
 import { evidentMistakes } from '../../../../core/engine/bpmn/deployment/strict-deployment.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { rejected } from '../refusal.ts';
-import type { Router } from '../router.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEPLOYMENT } from '../requests/command-codec.ts';
+import { rejected } from '../requests/refusal.ts';
+import type { Router } from '../routing/router.ts';
 import { deploymentCommand, processMetadata } from './deployment-command.ts';
 
 /**

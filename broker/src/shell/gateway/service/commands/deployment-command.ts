@@ -5,10 +5,10 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { deployment } from '../../../../core/protocol/values/deployment.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { type Refusal, rejected } from '../refusal.ts';
-import { checkedTenant } from '../request-fields.ts';
-import type { Router } from '../router.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { type Refusal, rejected } from '../requests/refusal.ts';
+import { checkedTenant } from '../requests/request-fields.ts';
+import type { Router } from '../routing/router.ts';
 
 export interface DeployedFile {
   readonly resourceName: string;

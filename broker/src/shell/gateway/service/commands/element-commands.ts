@@ -15,14 +15,14 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
-import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import { refuse } from '../refusal.ts';
-import { checkedVariables, DEFAULT_TENANT, durationMs, operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
+import { positionToken } from '../requests/position-token.ts';
+import { refuse } from '../requests/refusal.ts';
+import { checkedVariables, DEFAULT_TENANT, durationMs, operationReferenceOf } from '../requests/request-fields.ts';
+import { isRepeat, requestIdRefusal, withRequestId } from '../requests/request-id.ts';
 import { evaluateConditional } from './evaluate-conditional.ts';
-import { isRepeat, requestIdRefusal, withRequestId } from './request-id.ts';
 
 /** Updates retries and time-out of a job in one step. An absent field stays as it is. */
 export const updateJob: CommandRpc<UpdateJobRequest, UpdateJobResponse> = {

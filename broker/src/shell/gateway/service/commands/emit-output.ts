@@ -10,11 +10,11 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { type OutputItem, runOutput } from '../../../../core/protocol/values/run-output.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedVariables } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { checkedVariables } from '../requests/request-fields.ts';
 import { NO_TOKEN } from './attempt-commands.ts';
 
 const CALL_BYTES_MAX = 1024 * 1024;

@@ -6,9 +6,9 @@
 import { EvaluateConditionalRequest, EvaluateConditionalResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
 import { conditionalEvaluationValue } from './conditional-evaluation-value.ts';
 
 /** Any partition can process it. */

@@ -7,12 +7,12 @@ import { DEFINITION_NOT_FOUND } from '../../../../core/protocol/reasons.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { decisionEvaluation } from '../../../../core/protocol/values/decision.ts';
-import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { refuse, rejected } from '../refusal.ts';
-import { checkedTenant, checkedVariables, counterInPartition } from '../request-fields.ts';
-import type { Router } from '../router.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
+import { refuse, rejected } from '../requests/refusal.ts';
+import { checkedTenant, checkedVariables, counterInPartition } from '../requests/request-fields.ts';
+import type { Router } from '../routing/router.ts';
 
 /**
  * The decision id has priority over the key. When the evaluation fails, the call still ends with

@@ -7,12 +7,12 @@ import { keptStackTrace } from '../../../../core/protocol/stack-traces.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { jobOptionsProblem, runOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
 import { FailureDetails } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
-import { commandCodec, type Message, OUTCOME } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
 import { jobOptionsOf, unsetOptionsOf } from '../enqueue/enqueue-command.ts';
-import { jobCommand, type OfJob } from '../jobs/job-command.ts';
-import { operations } from '../operations.ts';
-import { checkedVariables, durationMs } from '../request-fields.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, type Message, OUTCOME } from '../requests/command-codec.ts';
+import { checkedVariables, durationMs } from '../requests/request-fields.ts';
+import { jobCommand, type OfJob } from './job-command.ts';
 
 /** Zeebe's request has no field for the stack trace or the definition. */
 const FAILURE: Message<FailJobRequest & FailureDetails> = {

@@ -3,10 +3,10 @@
 import * as wire from '@millrace/proto/v1/limits';
 import { status } from '../../../../core/protocol/status.ts';
 import { DIVIDED_LIMITS_LEVEL, jobLimit } from '../../../../core/protocol/values/job-limit.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { refuse } from '../refusal.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { refuse } from '../requests/refusal.ts';
 
 export const setJobLimit: CommandRpc<wire.SetJobLimitRequest, wire.SetJobLimitResponse> = {
   name: 'v1.SetJobLimit',

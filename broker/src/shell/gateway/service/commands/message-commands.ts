@@ -10,14 +10,14 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { EARLY_LEVEL, messageCorrelation } from '../../../../core/protocol/values/message.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import { refuse } from '../refusal.ts';
-import { checkedTenant, checkedVariables } from '../request-fields.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { positionToken } from '../requests/position-token.ts';
+import { refuse } from '../requests/refusal.ts';
+import { checkedTenant, checkedVariables } from '../requests/request-fields.ts';
+import { isRepeat, requestIdRefusal, withRequestId } from '../requests/request-id.ts';
 import { publishMessage } from './publish-message.ts';
-import { isRepeat, requestIdRefusal, withRequestId } from './request-id.ts';
 
 /** Publishes a message like PublishMessage of the gateway. */
 export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> = {

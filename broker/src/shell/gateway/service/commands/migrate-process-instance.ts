@@ -3,11 +3,11 @@
 import { MigrateProcessInstanceRequest, MigrateProcessInstanceResponse } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { rejected } from '../refusal.ts';
-import { counterInPartition, operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
+import { rejected } from '../requests/refusal.ts';
+import { counterInPartition, operationReferenceOf } from '../requests/request-fields.ts';
 
 /** Stands for a missing plan. Zeebe then searches for the definition key 0 and does not find it. */
 const noPlan = { targetProcessDefinitionKey: 0n, mappingInstructions: [] };

@@ -9,11 +9,11 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { processInstanceModification } from '../../../../core/protocol/values/process-instance.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, rejected } from '../refusal.ts';
-import { checkedVariables, counterInPartition, operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { type Refusal, rejected } from '../requests/refusal.ts';
+import { checkedVariables, counterInPartition, operationReferenceOf } from '../requests/request-fields.ts';
 
 type Modification = Value<'PROCESS_INSTANCE_MODIFICATION'>;
 

@@ -9,9 +9,9 @@ import { status } from '../../../../core/protocol/status.ts';
 import { EDITION, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../../core/protocol/values/journal.ts';
 import { jobOptionsOf, unsetOptionsOf } from '../enqueue/enqueue-command.ts';
-import { JsonScan } from '../json-scan.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedVariables, durationMs } from '../request-fields.ts';
+import { JsonScan } from '../requests/json-scan.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { checkedVariables, durationMs } from '../requests/request-fields.ts';
 
 /** Of the name of an entry, and of the type and the code of a failure, in characters. */
 const NAME_LENGTH_MAX = 256;

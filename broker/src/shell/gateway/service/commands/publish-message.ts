@@ -4,10 +4,10 @@ import { PublishMessageRequest, PublishMessageResponse } from '@millrace/proto/g
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { message } from '../../../../core/protocol/values/message.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { checkedTenant, checkedVariables, durationMs } from '../request-fields.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { checkedTenant, checkedVariables, durationMs } from '../requests/request-fields.ts';
 
 /** The correlation key chooses the partition. An empty name is allowed, as in Zeebe. */
 export const publishMessage: CommandRpc<PublishMessageRequest, PublishMessageResponse> = {

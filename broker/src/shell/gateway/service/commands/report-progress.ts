@@ -5,10 +5,10 @@ import { LogLevel, type LogLine, ReportProgressRequest, ReportProgressResponse }
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobProgress, NUMBERED_LINES_LEVEL } from '../../../../core/protocol/values/job-progress.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { refuse } from '../refusal.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { refuse } from '../requests/refusal.ts';
 import { NO_TOKEN } from './attempt-commands.ts';
 
 /** Most lines of one report. */

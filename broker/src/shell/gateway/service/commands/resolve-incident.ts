@@ -5,11 +5,11 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { reasonOfRecord } from '../../../../core/protocol/legacy-texts.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { incident } from '../../../../core/protocol/values/incident.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { rejected } from '../refusal.ts';
-import { operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { rejected } from '../requests/refusal.ts';
+import { operationReferenceOf } from '../requests/request-fields.ts';
 
 /** When the job has no retries left, the status is FAILED_PRECONDITION. REST and batch operations go by that. */
 export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncidentResponse> = {

@@ -4,10 +4,10 @@ import { SetVariablesRequest, SetVariablesResponse } from '@millrace/proto/gatew
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { variableDocument } from '../../../../core/protocol/values/variable.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { checkedVariables, operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { checkedVariables, operationReferenceOf } from '../requests/request-fields.ts';
 
 /**
  * With `local`, sets all variables in the given scope. Otherwise, sets each variable in the nearest

@@ -7,13 +7,13 @@ import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts'
 import { status } from '../../../../core/protocol/status.ts';
 import { SUSPENSION_REASON_MAX, suspension } from '../../../../core/protocol/values/suspension.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedTenant, operationReferenceOf } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { positionToken } from '../requests/position-token.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { checkedTenant, operationReferenceOf } from '../requests/request-fields.ts';
 
 /** Longest id of a process or job type, in characters. */
 const NAME_MAX = 4_096;

@@ -2,11 +2,11 @@
 
 import { ThrowErrorRequest, ThrowErrorResponse } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { commandCodec, OUTCOME } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { jobCommand, type OfJob } from '../jobs/job-command.ts';
-import { operations } from '../operations.ts';
-import { checkedVariables } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, OUTCOME } from '../requests/command-codec.ts';
+import { checkedVariables } from '../requests/request-fields.ts';
+import { jobCommand, type OfJob } from './job-command.ts';
 
 export const throwError: CommandRpc<ThrowErrorRequest & OfJob, ThrowErrorResponse> = {
   name: 'ThrowError',

@@ -2,11 +2,11 @@
 
 import { UpdateJobPriorityRequest, UpdateJobPriorityResponse } from '@millrace/proto/gateway';
 import { status } from '../../../../core/protocol/status.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { jobCommand } from '../jobs/job-command.ts';
-import { operations } from '../operations.ts';
-import { refuse } from '../refusal.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { refuse } from '../requests/refusal.ts';
+import { jobCommand } from './job-command.ts';
 
 /** Allowed in every state of the job. An activated one has the priority when it waits again. */
 export const updateJobPriority: CommandRpc<UpdateJobPriorityRequest, UpdateJobPriorityResponse> = {

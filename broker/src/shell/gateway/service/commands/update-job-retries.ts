@@ -1,10 +1,10 @@
 /** UpdateJobRetries: sets the retries of a job. */
 
 import { UpdateJobRetriesRequest, UpdateJobRetriesResponse } from '@millrace/proto/gateway';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { jobCommand } from '../jobs/job-command.ts';
-import { operations } from '../operations.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { jobCommand } from './job-command.ts';
 
 /** Allowed in every state of the job. The engine rejects numbers below 1. */
 export const updateJobRetries: CommandRpc<UpdateJobRetriesRequest, UpdateJobRetriesResponse> = {

@@ -1,11 +1,11 @@
 /** UpdateJobTimeout: sets the time-out of an activated job, counted from now. */
 
 import { UpdateJobTimeoutRequest, UpdateJobTimeoutResponse } from '@millrace/proto/gateway';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { jobCommand } from '../jobs/job-command.ts';
-import { operations } from '../operations.ts';
-import { durationMs } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { durationMs } from '../requests/request-fields.ts';
+import { jobCommand } from './job-command.ts';
 
 /** With 0 and less, the job times out at the next check. */
 export const updateJobTimeout: CommandRpc<UpdateJobTimeoutRequest, UpdateJobTimeoutResponse> = {

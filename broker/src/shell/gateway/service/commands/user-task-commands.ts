@@ -17,13 +17,13 @@ import { status } from '../../../../core/protocol/status.ts';
 import { userTask } from '../../../../core/protocol/values/job.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { type Caller, groupNamesOf } from '../authorization/caller.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { userTaskCorrections } from '../jobs/job-result.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import { refuse } from '../refusal.ts';
-import { checkedVariables } from '../request-fields.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { positionToken } from '../requests/position-token.ts';
+import { refuse } from '../requests/refusal.ts';
+import { checkedVariables } from '../requests/request-fields.ts';
+import { userTaskCorrections } from './job-result.ts';
 
 type UserTaskCommand = CommandOf<'USER_TASK'>;
 

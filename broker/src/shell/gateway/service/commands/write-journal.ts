@@ -10,15 +10,15 @@ import { ENTRY_KINDS, journal, type NewEntry } from '../../../../core/protocol/v
 import { JournalWritten } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Caller } from '../authorization/caller.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { ensureJobDefinition } from '../enqueue/job-definitions.ts';
-import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
-import { readToken } from '../jobs/job-command.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { type Requester, submitCommand } from '../submit.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import type { GatewayContext, ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import { NO_TOKEN } from './attempt-commands.ts';
+import { readToken } from './job-command.ts';
+import { ensureJobDefinition } from './job-definitions.ts';
 import { checkedEntries, checkedHandBack, marksRefusal } from './new-entries.ts';
 
 const PARK_DELAY_MS_MAX = 3_600_000;

@@ -16,11 +16,11 @@ import { EDITION, IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem, UNS
 import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
-import { expectRecord } from '../command-rpc.ts';
-import { requestIdRefusal } from '../commands/request-id.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedTenant, checkedVariables, durationMs } from '../request-fields.ts';
+import { expectRecord } from '../context/command-rpc.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { checkedTenant, checkedVariables, durationMs } from '../requests/request-fields.ts';
+import { requestIdRefusal } from '../requests/request-id.ts';
 import { inputDigestOf } from './input-digest.ts';
 
 /** Most jobs that share a request id. They all go to one partition. */

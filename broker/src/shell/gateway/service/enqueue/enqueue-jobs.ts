@@ -9,19 +9,19 @@ import {
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
 import { countedItems, submitItems } from '../commands/create-instances.ts';
-import type { ServiceContext } from '../gateway-context.ts';
+import { ensureJobDefinition, lacksJobDefinition, unlessLate, withJobDefinition } from '../commands/job-definitions.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
 import { giveBackJob } from '../jobs/give-back.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { itemDetails } from '../status-details.ts';
-import { type Requester, submitCommand } from '../submit.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { positionToken } from '../requests/position-token.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { itemDetails } from '../requests/status-details.ts';
 import { enqueueCommand, responseOf, textOf, withLatestWinning } from './enqueue-command.ts';
 import { byKey, isHeldElsewhere, submitJob } from './forward-job.ts';
-import { ensureJobDefinition, lacksJobDefinition, unlessLate, withJobDefinition } from './job-definitions.ts';
 
 type Enqueue = CommandRpc<EnqueueJobRequest, EnqueueJobResponse>;
 type Result = EnqueueJobResponse | Refusal;

@@ -5,15 +5,15 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { ForwardedJob, RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { sleep } from '../../../platform/timers.ts';
-import type { CommandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import type { Operation } from '../operations.ts';
-import type { Refusal } from '../refusal.ts';
-import { askEngine, freeHolder, runById } from '../runs/run-commands.ts';
-import { type Requester, submitCommand } from '../submit.ts';
+import { lacksJobDefinition } from '../commands/job-definitions.ts';
+import { askEngine, freeHolder, runById } from '../commands/run-commands.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
+import type { Operation } from '../operations/operations.ts';
+import type { CommandCodec } from '../requests/command-codec.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import { businessIdOf, commandIdOf } from './enqueue-command.ts';
-import { lacksJobDefinition } from './job-definitions.ts';
 
 /** Each round but the last has met runs that had just ended. */
 const ROUNDS_MAX = 4;

@@ -8,10 +8,10 @@ import type { CollectionName, Item } from '../../../downstream/read-model/collec
 import type { Filter, Page, PositionToken, QuestionProblem, ReadModel, Search } from '../../../downstream/read-model/queries.ts';
 import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
 import type { Caller } from '../authorization/caller.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { type Operation, operations } from '../operations.ts';
-import { refusalOfQuery, scopeOf } from '../queries.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { refusalOfQuery, scopeOf } from '../dispatch/queries.ts';
+import { type Operation, operations } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** `movedTo`: the instance has this key since a move. Undefined: there is no such instance, or the caller may not see it. */
 export type Outcome = GetResultResponse | { readonly movedTo: bigint } | Refusal | undefined;

@@ -3,13 +3,13 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { instanceWatch, WATCH_MS } from '../../../../core/protocol/values/instance-watch.ts';
 import { Done, WatchedInstance } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
-import { commandCodec } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import type { Refusal } from '../refusal.ts';
-import { SharedWaits } from '../shared-waits.ts';
-import { submitCommand } from '../submit.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { submitCommand } from '../context/submit.ts';
+import { SharedWaits } from '../dispatch/shared-waits.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import type { Refusal } from '../requests/refusal.ts';
 
 type Context = Pick<ServiceContext, 'submit'>;
 

@@ -5,12 +5,12 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { instanceWatch } from '../../../../core/protocol/values/instance-watch.ts';
 import { WatchedInstance } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Caller } from '../authorization/caller.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import type { Refusal } from '../refusal.ts';
-import { submitCommand } from '../submit.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { submitCommand } from '../context/submit.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import type { Refusal } from '../requests/refusal.ts';
 
 /** After so long without an answer the history is asked, ms. */
 const ANSWER_MS_MAX = 1_000n;

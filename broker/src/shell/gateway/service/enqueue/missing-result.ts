@@ -5,13 +5,13 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionProblem } from '../../../downstream/read-model/queries.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { listJobLimits } from '../list-job-limits.ts';
-import { type Operation, operations } from '../operations.ts';
-import { positionOf, scopeOf } from '../queries.ts';
-import type { Refusal } from '../refusal.ts';
-import { askEngine } from '../runs/run-commands.ts';
-import type { Requester } from '../submit.ts';
+import { askEngine } from '../commands/run-commands.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { positionOf, scopeOf } from '../dispatch/queries.ts';
+import { type Operation, operations } from '../operations/operations.ts';
+import { listJobLimits } from '../queries/list-job-limits.ts';
+import type { Refusal } from '../requests/refusal.ts';
 
 /** The caller's time is over already, ms. */
 const EXPLAIN_MS_MAX = 2_000;

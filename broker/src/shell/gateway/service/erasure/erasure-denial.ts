@@ -1,8 +1,8 @@
 /** Who may erase: those who may both read and change a whole tenant. With less, an erasure would seem complete and miss data. */
 import { status } from '../../../../core/protocol/status.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import type { Requester } from '../context/submit.ts';
+import { operations } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** Says why a caller may not erase; undefined if they may. `searchedTenant`: given before a search, and empty for all that they may change. */
 export function erasureDenial({ caller }: Requester, searchedTenant?: string): Refusal | undefined {

@@ -1,8 +1,8 @@
 /** Finds the subject in the failed runs that only the state has, because the history was lost or has deleted them. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
-import type { Refusal } from '../refusal.ts';
-import type { FailedRuns, KeptRun } from '../runs/failed-runs.ts';
+import type { FailedRuns, KeptRun } from '../commands/failed-runs.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import type { ErasedInstance, Matches, Wanted } from './find-matches.ts';
 import { mentionOf } from './find-mentions.ts';
 import { sealedFor } from './find-sealed.ts';

@@ -4,9 +4,9 @@ import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operatio
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionOptions, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { inPieces } from '../batch-operations/items.ts';
-import { refusalOfQuery } from '../queries.ts';
-import type { Refusal } from '../refusal.ts';
-import type { FailedRuns } from '../runs/failed-runs.ts';
+import type { FailedRuns } from '../commands/failed-runs.ts';
+import { refusalOfQuery } from '../dispatch/queries.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import { withFailedRuns } from './find-failed-runs.ts';
 import { findMentions } from './find-mentions.ts';
 import { findSealed } from './find-sealed.ts';

@@ -2,11 +2,11 @@
 import { ListSchedulesRequest, type Schedule } from '@millrace/proto/v1/schedules';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import { listSchedules } from '../schedules/list-schedules.ts';
 import { getSchedule } from '../schedules/schedule-commands.ts';
-import { type Requester, submitCommand } from '../submit.ts';
 import type { Wanted } from './find-matches.ts';
 import type { NearMatches } from './near-matches.ts';
 import { hasSubject, idsOf, namesOthers } from './subject.ts';

@@ -4,11 +4,11 @@ import { status } from '../../../../core/protocol/status.ts';
 import type { InspectErasureResponse } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { READ_MODEL } from '../../../downstream/exporters/exporter-spec.ts';
 import type { PositionToken } from '../../../downstream/read-model/queries.ts';
-import type { BrokerView, ExporterView, GatewayContext } from '../gateway-context.ts';
-import { latestPosition } from '../latest-position.ts';
-import { NO_HISTORY } from '../queries.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import type { BrokerView, ExporterView, GatewayContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { NO_HISTORY } from '../dispatch/queries.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { latestPosition } from '../routing/latest-position.ts';
 import { seesAllTenants } from './erasure-denial.ts';
 
 export type ErasureView = InspectErasureResponse;

@@ -2,7 +2,7 @@
 import { status } from '../../../../core/protocol/status.ts';
 import { fingerprintOf, idsIn, type JsonId } from '../../../downstream/read-model/json-ids.ts';
 import { comparedForms } from '../../../downstream/read-model/json-value.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** Longest name, and longest value, in UTF-16 units. */
 const TEXT_LENGTH_MAX = 1_000;

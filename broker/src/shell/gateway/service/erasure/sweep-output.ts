@@ -4,13 +4,13 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { runOutput, SWEEP_LEVEL } from '../../../../core/protocol/values/run-output.ts';
 import type { PositionToken, QuestionProblem } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import { CATCH_UP_MS_MAX, NO_HISTORY, refusalOfQuery } from '../queries.ts';
-import type { Refusal } from '../refusal.ts';
-import { submitCommand } from '../submit.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { submitCommand } from '../context/submit.ts';
+import { CATCH_UP_MS_MAX, NO_HISTORY, refusalOfQuery } from '../dispatch/queries.ts';
+import { operations } from '../operations/operations.ts';
+import { positionToken } from '../requests/position-token.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import { keysOf, ofInstances } from './history-search.ts';
 
 interface Sweep {

@@ -4,12 +4,12 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { historyDeletion } from '../../../../core/protocol/values/history-deletion.ts';
 import type { PositionToken } from '../../../downstream/read-model/queries.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { positionToken } from '../position-token.ts';
-import type { Refusal } from '../refusal.ts';
-import { submitCommand } from '../submit.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { submitCommand } from '../context/submit.ts';
+import { operations } from '../operations/operations.ts';
+import { positionToken } from '../requests/position-token.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import { sweepOutput } from './sweep-output.ts';
 
 /** Keys of each kind that are written with one record. */

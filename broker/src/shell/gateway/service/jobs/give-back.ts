@@ -1,10 +1,10 @@
 /** Gives activated jobs back, so that another worker can have them. Their retries stay as they are. */
 import { ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
 import { ChangedLease, LeaseChange } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
-import { commandCodec, type Message, OUTCOME } from '../command-codec.ts';
-import type { CommandRpc } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import { jobCommand, type OfJob } from './job-command.ts';
+import { jobCommand, type OfJob } from '../commands/job-command.ts';
+import type { CommandRpc } from '../context/command-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec, type Message, OUTCOME } from '../requests/command-codec.ts';
 
 type GiveBack = OfJob & { readonly deadline?: number; readonly isLost?: boolean; readonly lacksRoom?: boolean };
 

@@ -7,8 +7,8 @@ import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { PartitionList } from '../../../partition/replica/partition-list.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import type { JobSource } from './job-source.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import type { JobSource } from '../context/job-source.ts';
 import { partitionSources } from './partition-sources.ts';
 
 function sourceOf(number: number, deploymentNumber: number): JobSource {

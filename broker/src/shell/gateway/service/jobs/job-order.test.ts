@@ -8,9 +8,9 @@ import { createSeededRandom } from '../../../platform/random.ts';
 import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
 import type { Timers } from '../../../platform/timers.ts';
+import type { JobSource, JobSources, LeasedJob } from '../context/job-source.ts';
 import { CreditPool } from './credit-pool/credit-pool.ts';
 import { JobOrders } from './job-order.ts';
-import type { JobSource, JobSources, LeasedJob } from './job-source.ts';
 import { SharedDemand } from './shared-demand.ts';
 
 const SELECTION = { type: 't', worker: 'w', timeoutMs: 60_000, fetchVariables: [], tenantIds: [] };

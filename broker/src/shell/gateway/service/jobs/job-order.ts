@@ -6,7 +6,7 @@
 import type { JobDemand, JobRun } from '../../../partition/replica/partition.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Timers } from '../../../platform/timers.ts';
-import type { JobOrder, JobSelection, JobSource, JobTarget } from './job-source.ts';
+import type { JobOrder, JobSelection, JobSource, JobTarget } from '../context/job-source.ts';
 
 /** Shortest time between two looks at the queues of one job type, in milliseconds. */
 const LOOK_MS = 50;

@@ -6,11 +6,11 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { EDITION } from '../../../../core/protocol/values/job-options.ts';
 import type { Caller } from '../authorization/caller.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedTenant, DEFAULT_TENANT, durationMs, notAllowedTenant } from '../request-fields.ts';
-import type { JobSelection } from './job-source.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { JobSelection } from '../context/job-source.ts';
+import { operations } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { checkedTenant, DEFAULT_TENANT, durationMs, notAllowedTenant } from '../requests/request-fields.ts';
 
 /** The fields that all requests for jobs have. */
 export interface JobRequest {

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { job } from '../../../../core/protocol/values/job.ts';
 import type { ActivatedJob, JobDemand, JobSubscription } from '../../../partition/replica/partition.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { GatewayMetrics } from '../gateway-metrics.ts';
-import { LocalWorkers } from '../workers/local-workers.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { GatewayMetrics } from '../context/gateway-metrics.ts';
+import { LocalWorkers } from '../context/local-workers.ts';
 import { LongPoll } from './long-poll.ts';
 
 /** Has any number of jobs, and delivers one after the other: each is as large as a message may be. */

@@ -2,11 +2,11 @@
 
 import { type Status, status } from '../../../../core/protocol/status.ts';
 import type { Cancel } from '../../../platform/timers.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { durationMs } from '../request-fields.ts';
-import type { Registration, WorkerOrigin } from '../workers/local-workers.ts';
-import type { JobSelection, JobSource, LeasedJob } from './job-source.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { JobSelection, JobSource, LeasedJob } from '../context/job-source.ts';
+import type { Registration, WorkerOrigin } from '../context/local-workers.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { durationMs } from '../requests/request-fields.ts';
 import { SharedDemand } from './shared-demand.ts';
 
 /** How long a poll waits when its request has no time-out, ms. */

@@ -3,12 +3,12 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import type { ActivatedJob, JobDemand, JobRun, Partition } from '../../../partition/replica/partition.ts';
 import type { PartitionList } from '../../../partition/replica/partition-list.ts';
-import { CommandBatch } from '../command-batch.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import type { JobDetails, JobSource, JobSources, SourceSubscription } from '../context/job-source.ts';
+import { CommandBatch } from '../dispatch/command-batch.ts';
 import { giveBackJob } from './give-back.ts';
 import { headersAndId, type JobOrigin, jobBytes } from './job-bytes.ts';
 import { JobOrders } from './job-order.ts';
-import type { JobDetails, JobSource, JobSources, SourceSubscription } from './job-source.ts';
 import { userTaskProperties } from './user-task-properties.ts';
 
 /** `context` is a function, because the sources are a part of what it returns. */

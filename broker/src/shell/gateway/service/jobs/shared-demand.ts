@@ -3,7 +3,7 @@
  * it.
  */
 import type { JobDemand } from '../../../partition/replica/partition.ts';
-import type { JobOrder, JobSelection, JobSource, JobSources, JobTarget, LeasedJob, SourceSubscription } from './job-source.ts';
+import type { JobOrder, JobSelection, JobSource, JobSources, JobTarget, LeasedJob, SourceSubscription } from '../context/job-source.ts';
 
 /** What a worker requests, from any source. */
 export interface SharedSubscription<Source = JobSource> extends JobSelection, Pick<SourceSubscription, 'refused' | 'isImmediate'> {

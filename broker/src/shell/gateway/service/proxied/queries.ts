@@ -12,9 +12,9 @@ import type { Answers, Question } from '../../../downstream/read-model/queries/t
 import { invalid } from '../../../downstream/read-model/queries/values.ts';
 import type { QuestionProblem, VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Caller } from '../authorization/caller.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { type Operation, type OperationName, operations } from '../operations.ts';
-import { NO_HISTORY } from '../queries.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { NO_HISTORY } from '../dispatch/queries.ts';
+import { type Operation, type OperationName, operations } from '../operations/operations.ts';
 
 /** Returns the answers of the partitions, for the proxy to merge with those of other clusters. */
 export async function answerProxy(

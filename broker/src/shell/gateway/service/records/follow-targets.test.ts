@@ -1,8 +1,8 @@
 /** The readers of a call follow its targets as they come and go. */
 import { expect, test } from 'vitest';
 import { status } from '../../../../core/protocol/status.ts';
-import { GatewayMetrics } from '../gateway-metrics.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import { GatewayMetrics } from '../context/gateway-metrics.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import { followTargets } from './follow-targets.ts';
 
 const NONE_LEFT = refuse(status.FAILED_PRECONDITION, 'none is left');

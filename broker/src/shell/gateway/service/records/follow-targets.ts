@@ -2,8 +2,8 @@
 import { status } from '../../../../core/protocol/status.ts';
 import { createSharedAbort } from '../../../platform/shared-abort.ts';
 import type { Cancel } from '../../../platform/timers.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 export type FollowContext = Pick<ServiceContext, 'timers' | 'metrics' | 'shuttingDown'>;
 

@@ -10,11 +10,11 @@ import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { beginsLog, FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
 import { ignoreSilence, SilentLeader } from '../../../partition/replica/silent-leader.ts';
-import { committedRecords } from '../committed-records.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { isNamed } from '../router.ts';
-import { scatter } from '../scatter.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { isNamed } from '../routing/router.ts';
+import { scatter } from '../routing/scatter.ts';
+import { committedRecords } from './committed-records.ts';
 import { type FollowTargets, followTargets } from './follow-targets.ts';
 
 /** Default and largest number of records in one message. */

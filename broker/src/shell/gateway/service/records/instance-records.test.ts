@@ -4,7 +4,7 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import { FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
 import { recordsOfInstance } from './instance-records.ts';
 
 const KEY = 7;

@@ -11,9 +11,9 @@ import { recordJson, recordOrigin } from '../../../../core/protocol/record-json.
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { beginsLog } from '../../../partition/replica/raft/raft-entries.ts';
-import { committedRecords } from '../committed-records.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import type { Refusal } from '../refusal.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import type { Refusal } from '../requests/refusal.ts';
+import { committedRecords } from './committed-records.ts';
 
 /** Most records in one answer. */
 const RECORDS_MAX = 1_000;

@@ -7,7 +7,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, Page, Search } from '../../../downstream/read-model/queries.ts';
 import { both } from '../../../downstream/read-model/whole-searches.ts';
-import type { Refusal } from '../refusal.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import type { RunHistory } from './run-history.ts';
 
 /** A run that moves more often during one call is left. */

@@ -1,6 +1,6 @@
 /** A page of a bulk call ends in time, however much its runs cost. */
 import { expect, test } from 'vitest';
-import type { ServiceContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
 import { changePage } from './change-runs.ts';
 import type { RunPage } from './run-pages.ts';
 

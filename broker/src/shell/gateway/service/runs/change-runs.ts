@@ -1,8 +1,8 @@
 /** Changes the runs of one page of a bulk call, within the time that its caller waits. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import type { RunPage } from './run-pages.ts';
 
 /** A page begins no further slice after so long, ms. Clients wait for 10 s by default. */

@@ -2,7 +2,7 @@
 import { type RunEvent, RunEventKind } from '@millrace/proto/v1/runs';
 import { status } from '../../../../core/protocol/status.ts';
 import { isDiscard, stampOf } from '../../../../core/protocol/values/run-output.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import type { KeyedPage } from './run-output.ts';
 
 const FORM = /^(\d{1,18})\.(\d{1,15})\.(\d[oe]|)\.([0-9a-z]{1,7})$/;

@@ -8,18 +8,18 @@ import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import { lastProgress, outputPage, stampOf } from '../../../../core/protocol/values/run-output.ts';
 import { Backoff } from '../../../platform/backoff.ts';
 import { sleep } from '../../../platform/timers.ts';
+import { runOfKept } from '../commands/failed-runs.ts';
+import type { Target } from '../commands/run-commands.ts';
+import { runOfItem } from '../commands/run-messages.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { changeableInstance, NO_HISTORY } from '../dispatch/queries.ts';
+import { PASSING, type Reader } from '../dispatch/response-stream.ts';
 import { getResult } from '../enqueue/get-result.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { changeableInstance, NO_HISTORY } from '../queries.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { PASSING, type Reader } from '../response-stream.ts';
-import type { Requester } from '../submit.ts';
+import { operations } from '../operations/operations.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import { EventCursor } from './event-cursor.ts';
-import { runOfKept } from './failed-runs.ts';
 import { reach, targetOf } from './one-run.ts';
-import type { Target } from './run-commands.ts';
-import { runOfItem } from './run-messages.ts';
 import { type KeyedPage, NO_RUN, nextOutput, readOutput } from './run-output.ts';
 
 /** Pauses after a read that has failed. */

@@ -9,8 +9,8 @@ import { status } from '../../../../core/protocol/status.ts';
 import { CUT_OFF, ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import { stateOf } from '../../../downstream/read-model/projection/journal.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import type { KeptRun } from './failed-runs.ts';
+import type { KeptRun } from '../commands/failed-runs.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 type Stored = Omit<
   Item<'journalEntries'>,

@@ -2,8 +2,8 @@
 import type { Run } from '@millrace/proto/v1/runs';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Refusal } from '../refusal.ts';
-import type { KeptRun } from './failed-runs.ts';
+import type { KeptRun } from '../commands/failed-runs.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import type { RunHistory } from './run-history.ts';
 
 /** A page ends before the run whose data would exceed this, unless that is its first. With the rest of the runs, it fits into a message. */

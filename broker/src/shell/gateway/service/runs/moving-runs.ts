@@ -6,13 +6,13 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { keyLookup } from '../../../../core/protocol/values/instance-move.ts';
 import { LeavingAnswer, LeavingQuery } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Filter } from '../../../downstream/read-model/queries.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import type { Refusal } from '../refusal.ts';
-import { type Requester, submitCommand } from '../submit.ts';
-import { firstKeyOf, KEEPS_NONE } from './failed-runs.ts';
+import { firstKeyOf, KEEPS_NONE } from '../commands/failed-runs.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import type { RunHistory } from './run-history.ts';
 
 /** Each read but the last has met further runs that move. In a drain there may be no end of those. */

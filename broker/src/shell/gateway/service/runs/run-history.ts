@@ -16,11 +16,11 @@ import type {
   Statistics,
 } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import type { Operation } from '../operations.ts';
-import { allPositions, NO_HISTORY, positionOf, refusalOfQuery, scopeOf } from '../queries.ts';
-import { type Refusal } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { allPositions, NO_HISTORY, positionOf, refusalOfQuery, scopeOf } from '../dispatch/queries.ts';
+import type { Operation } from '../operations/operations.ts';
+import { type Refusal } from '../requests/refusal.ts';
 
 /** Longest wait until the history has what the partitions have processed, ms. Clients wait for 10 s by default. */
 const WAIT_MS = 8_000;

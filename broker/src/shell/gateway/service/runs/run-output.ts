@@ -15,14 +15,14 @@ import {
 } from '../../../../core/protocol/values/run-output.ts';
 import { OutputAnswer, OutputQuery } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, type CommandSteps, expectRecord } from '../command-rpc.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { SharedWaits } from '../shared-waits.ts';
-import { type Requester, submitCommand } from '../submit.ts';
-import { KEEPS_NONE } from './failed-runs.ts';
+import { KEEPS_NONE } from '../commands/failed-runs.ts';
+import { type CommandRpc, type CommandSteps, expectRecord } from '../context/command-rpc.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
+import { SharedWaits } from '../dispatch/shared-waits.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** A page with the keys of the command's answer. */
 export interface KeyedPage extends OutputPage, Omit<OutputAnswer, 'page'> {}

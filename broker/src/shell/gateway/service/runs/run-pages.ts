@@ -3,7 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, Page, Search } from '../../../downstream/read-model/queries.ts';
-import { type Refusal, refuse } from '../refusal.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import { hasArrivals, type PlacedRuns, pageOfArrived, placedAsFound, searchInFormerPlaces, upTo } from './arrived-runs.ts';
 import type { RunHistory } from './run-history.ts';
 

@@ -1,9 +1,9 @@
 /** Lets concurrent reads of ended runs share their questions, because most of what a question costs does not depend on its rows. */
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import type { Requester } from '../submit.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { operations } from '../operations/operations.ts';
 import { RunHistory } from './run-history.ts';
 
 /** Most runs that are read together. Further ones are read alone. */

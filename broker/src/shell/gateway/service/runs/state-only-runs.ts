@@ -3,12 +3,12 @@ import { type RunFilter, RunState } from '@millrace/proto/v1/runs';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { textHash } from '../../../downstream/read-model/text-hash.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import type { Operation } from '../operations.ts';
-import { NO_HISTORY } from '../queries.ts';
-import type { Refusal } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
-import { FailedRuns, type KeptPage, type KeptRun } from './failed-runs.ts';
+import { FailedRuns, type KeptPage, type KeptRun } from '../commands/failed-runs.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { NO_HISTORY } from '../dispatch/queries.ts';
+import type { Operation } from '../operations/operations.ts';
+import type { Refusal } from '../requests/refusal.ts';
 import { RunHistory } from './run-history.ts';
 
 /** Begins the page tokens of these runs. Alone, it stands for their first page. */

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { wireKey } from '../../../../core/protocol/key.ts';
 import type { QuestionOptions } from '../../../downstream/read-model/queries.ts';
 import { Caller } from '../authorization/caller.ts';
-import type { ServiceContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
 import { demandsOf, traitsOf, WatchIndex } from './watch-index.ts';
 import { watchRuns } from './watch-runs.ts';
 

@@ -2,11 +2,11 @@
 import { type ListSchedulesRequest, type ListSchedulesResponse, SchedulesService } from '@millrace/proto/v1/schedules';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { scheduleList } from '../../../../core/protocol/values/schedule.ts';
-import { expectRecord } from '../command-rpc.ts';
-import { operations } from '../operations.ts';
-import type { QueryRpc } from '../query-rpc.ts';
-import { checkedTenant } from '../request-fields.ts';
-import { tokenAfter } from './merge-pages.ts';
+import { expectRecord } from '../context/command-rpc.ts';
+import type { QueryRpc } from '../dispatch/query-rpc.ts';
+import { tokenAfter } from '../operations/merge-pages.ts';
+import { operations } from '../operations/operations.ts';
+import { checkedTenant } from '../requests/request-fields.ts';
 import { scheduleToWire } from './schedule-messages.ts';
 
 const PAGE_SIZE_DEFAULT = 100;

@@ -7,15 +7,15 @@ import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts'
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { schedule, scheduleText } from '../../../../core/protocol/values/schedule.ts';
-import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { requestIdRefusal } from '../commands/request-id.ts';
-import { withJobDefinition } from '../enqueue/job-definitions.ts';
-import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedTenant } from '../request-fields.ts';
-import { type Requester, submitCommand } from '../submit.ts';
+import { withJobDefinition } from '../commands/job-definitions.ts';
+import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
+import type { GatewayContext, ServiceContext } from '../context/gateway-context.ts';
+import { type Requester, submitCommand } from '../context/submit.ts';
+import { operations } from '../operations/operations.ts';
+import { commandCodec } from '../requests/command-codec.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { checkedTenant } from '../requests/request-fields.ts';
+import { requestIdRefusal } from '../requests/request-id.ts';
 import { previewOf, scheduleToWire, settingsOf } from './schedule-messages.ts';
 
 type Schedule = Value<'SCHEDULE'>;

@@ -19,8 +19,8 @@ import {
   type ScheduleView,
 } from '../../../../core/protocol/values/schedule.ts';
 import { jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedVariables, durationMs } from '../request-fields.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+import { checkedVariables, durationMs } from '../requests/request-fields.ts';
 
 /** Longest variables as JSON, in UTF-16 units. They stay in memory. */
 const VARIABLES_LENGTH_MAX = 64 * 1024;

@@ -5,12 +5,12 @@ import type { PeerRequests } from '../../../cluster/peers/peer-requests.ts';
 import { type RequestOf, type ResponseOf } from '../../../cluster/peers/requests.ts';
 import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
 import { BROKER_ANSWER_MS_MAX } from '../../../cluster/view/known-brokers.ts';
-import type { GatewayContext } from '../gateway-context.ts';
-import type { Refusal } from '../refusal.ts';
-import { gapsOf, type Replies, scatter } from '../scatter.ts';
+import type { GatewayContext } from '../context/gateway-context.ts';
+import { inOrderOfTime, visibleTenants, type WorkerQueries } from '../context/worker-queries.ts';
+import type { Refusal } from '../requests/refusal.ts';
+import { gapsOf, type Replies, scatter } from '../routing/scatter.ts';
 import { countJobs } from './job-backlog.ts';
 import { localWorkers, mergeWorkers, openJobTypes, shortened } from './worker-list.ts';
-import { inOrderOfTime, visibleTenants, type WorkerQueries } from './worker-queries.ts';
 
 type Name = 'workers' | 'jobDeliveries';
 type Member = Pick<MemberBuild, 'member' | 'alive'>;

@@ -7,13 +7,13 @@ import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobsByPhase } from '../../../../summaries/job-counts.ts';
 import type { QuestionOptions, QuestionProblem, ReadModel, Statistics } from '../../../downstream/read-model/queries.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { listJobLimits } from '../list-job-limits.ts';
-import { operations } from '../operations.ts';
-import { NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
-import type { QueryRpc } from '../query-rpc.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import type { Requester } from '../submit.ts';
+import type { ServiceContext } from '../context/gateway-context.ts';
+import type { Requester } from '../context/submit.ts';
+import { NO_HISTORY, refusalOfQuery, scopeOf } from '../dispatch/queries.ts';
+import type { QueryRpc } from '../dispatch/query-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { listJobLimits } from '../queries/list-job-limits.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 import { addJobCounts, JOB_COUNTS, type JobCounts } from './worker-list.ts';
 
 /** Most job types of one request. */

@@ -1,6 +1,6 @@
 /** Puts lists of workers together, and finds the job types that nobody serves. */
 import type { ConnectedWorker, ListWorkersResponse, OpenJobType, SimilarWorker, WorkerSubscription } from '@millrace/proto/v1/workers';
-import type { LocalWorkers, WorkerDemand } from './local-workers.ts';
+import type { LocalWorkers, WorkerDemand } from '../context/local-workers.ts';
 import { areSimilarTypes } from './similar-types.ts';
 
 /** Most workers in an answer. */

@@ -1,11 +1,11 @@
 /** The list of workers without a network: who is in it and for how long, free slots, misspelled types, deliveries and limits. */
 import { JobLimitUse } from '@millrace/proto/v1/limits';
 import { expect, test } from 'vitest';
+import { LocalWorkers, POLL_LINGER_MS, POLLERS_MAX, type WorkerDemand, type WorkerOrigin } from '../context/local-workers.ts';
+import { DELIVERIES_MAX } from '../context/recent-deliveries.ts';
+import { readUserAgent } from '../context/user-agent.ts';
 import { allowedBy, byLimit } from './job-backlog.ts';
-import { LocalWorkers, POLL_LINGER_MS, POLLERS_MAX, type WorkerDemand, type WorkerOrigin } from './local-workers.ts';
-import { DELIVERIES_MAX } from './recent-deliveries.ts';
 import { areSimilarTypes } from './similar-types.ts';
-import { readUserAgent } from './user-agent.ts';
 import { localWorkers, openJobTypes, shortened, WORKERS_MAX } from './worker-list.ts';
 
 function gateway() {

@@ -6,9 +6,9 @@ import { partitionOfMessage } from '../../../../../core/protocol/partition-of-me
 import { isProblem } from '../../../../../core/protocol/problem.ts';
 import type { LocalReplica } from '../../../../cluster/replicas/local-replicas.ts';
 import { moveInstance } from '../../commands/move-instance.ts';
-import type { GatewayContext } from '../../gateway-context.ts';
-import { submitCommand } from '../../submit.ts';
-import type { DrainStatus } from './removal-progress.ts';
+import type { GatewayContext } from '../../context/gateway-context.ts';
+import type { DrainStatus } from '../../context/removal-progress.ts';
+import { submitCommand } from '../../context/submit.ts';
 
 const MOVES_UNDER_WAY_MAX = 100;
 /** Keys that one pass over the state collects. */

@@ -14,9 +14,9 @@ import { idsBetween } from '../../../../cluster/view/cluster-partitions.ts';
 import type { Answer } from '../../../../partition/replica/partition.ts';
 import { firstPositionAbove } from '../../../../partition/replica/raft/raft-entries.ts';
 import type { Cancel } from '../../../../platform/timers.ts';
-import type { GatewayContext } from '../../gateway-context.ts';
+import type { GatewayContext } from '../../context/gateway-context.ts';
+import { type LeaderRemovalReport, progressOf, type RemovalAnswer, type RemovalOrder } from '../../context/removal-progress.ts';
 import { InstanceDrain } from './instance-drain.ts';
-import { type LeaderRemovalReport, progressOf, type RemovalAnswer, type RemovalOrder } from './removal-progress.ts';
 
 /** Time between two looks at the partitions, and between two questions to a history that is not empty, in milliseconds. */
 const LOOK_MS = 500;

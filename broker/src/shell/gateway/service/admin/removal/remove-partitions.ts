@@ -2,10 +2,10 @@
 import type { RemovePartitionsRequest, RemovePartitionsResponse } from '@millrace/proto/v1/partitions';
 import { isProblem } from '../../../../../core/protocol/problem.ts';
 import { status } from '../../../../../core/protocol/status.ts';
-import type { GatewayContext } from '../../gateway-context.ts';
-import { operations } from '../../operations.ts';
-import { type Refusal, refuse } from '../../refusal.ts';
-import type { Requester } from '../../submit.ts';
+import type { GatewayContext } from '../../context/gateway-context.ts';
+import type { Requester } from '../../context/submit.ts';
+import { operations } from '../../operations/operations.ts';
+import { type Refusal, refuse } from '../../requests/refusal.ts';
 
 /** Begins or changes a removal, and resolves with its progress. Without a request, it only reads that. */
 export async function removePartitions(

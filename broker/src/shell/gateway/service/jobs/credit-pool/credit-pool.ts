@@ -5,8 +5,8 @@
 
 import { WorkerSlots } from '../../../../partition/replica/jobs/worker-slots.ts';
 import type { Cancel, Timers } from '../../../../platform/timers.ts';
+import type { JobSource, JobSources, JobTarget, LeasedJob } from '../../context/job-source.ts';
 import { RESERVATION_MS } from '../job-order.ts';
-import type { JobSource, JobSources, JobTarget, LeasedJob } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { ComingCredits } from './coming-credits.ts';
 import { KeptCredits } from './kept-credits.ts';

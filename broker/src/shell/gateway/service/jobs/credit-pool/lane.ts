@@ -1,6 +1,6 @@
 /** The demand of one pooled subscription at one target, and what is known about its backlog. */
 import type { JobDemand } from '../../../../partition/replica/partition.ts';
-import type { JobSelection, JobTarget, LeasedJob } from '../job-source.ts';
+import type { JobSelection, JobTarget, LeasedJob } from '../../context/job-source.ts';
 import { ParkedJobs } from './parked-jobs.ts';
 
 /**

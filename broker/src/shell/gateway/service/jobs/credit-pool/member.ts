@@ -1,5 +1,5 @@
 /** A subscription in a credit pool: its rank, its own limit, and its lane to each target. */
-import type { JobOrder, JobSelection, JobSource, JobTarget, LeasedJob } from '../job-source.ts';
+import type { JobOrder, JobSelection, JobSource, JobTarget, LeasedJob } from '../../context/job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { Lane, type LaneHost, type ProbeResult } from './lane.ts';
 

@@ -1,5 +1,5 @@
 /** The credits of a pool that running jobs use, by job type. A worker returns credits without saying which job has freed them. */
-import { CREDITS_MAX } from '../job-source.ts';
+import { CREDITS_MAX } from '../../context/job-source.ts';
 
 /** A job type. */
 interface User {

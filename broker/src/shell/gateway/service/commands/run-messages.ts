@@ -1,0 +1,101 @@
+/** Makes the contract's `Run` of what the engine or the history knows. */
+import { type Run, type RunProgress, RunState } from '@millrace/proto/v1/runs';
+import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { RUN_STATES, type RunReports, type RunView } from '../../../../core/protocol/values/run.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
+import { readableText } from '../../../downstream/read-model/statements.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
+
+const NO_FITTING_WORKER = 'no fitting worker';
+
+/** The states in which a retry changes a run that has not ended. */
+export const RETRIABLE: readonly RunState[] = [RunState.RUN_STATE_DELAYED, RunState.RUN_STATE_RETRYING, RunState.RUN_STATE_FAILED];
+
+/** The words of records for the states of a request. */
+export function stateWords(states: readonly RunState[]): readonly RunView['state'][] | Refusal {
+  const words = states.flatMap((state) => RUN_STATES[state - 1] ?? []);
+  return words.length === states.length
+    ? words
+    : refuse(status.INVALID_ARGUMENT, `Expected states out of ${RUN_STATES.join(', ')}, but one is unknown`);
+}
+
+function common(
+  { type, tenantId, state, attempt, tags }: Pick<RunView, 'type' | 'tenantId' | 'state' | 'attempt' | 'tags'>,
+  businessId: string,
+): Omit<Run, 'key' | 'hasIncident'> {
+  // A job counts its next attempt as soon as one has failed.
+  const counted = state === 'FAILED' ? Math.max(1, attempt - 1) : attempt;
+  return { type, ...namesOfRun(businessId), tenantId, state: RunState[`RUN_STATE_${state}`], attempt: counted, tags: [...tags] };
+}
+
+/** `partition`: its number in keys. */
+export function runOfView(partition: number, key: number, view: RunView): Run {
+  const { state, callerKey, enqueuedAt } = view;
+  return {
+    key: wireKey(partition, key),
+    ...common(view, callerKey < 0 ? view.businessId : ''),
+    ...(view.idInSequence !== '' && { id: view.idInSequence }),
+    waitingFor: view.lacksWorker ? NO_FITTING_WORKER : undefined,
+    undoing: view.isUndoing || undefined,
+    unreadMessages: view.unreadMessages || undefined,
+    queue: view.queue || undefined,
+    input: view.input || undefined,
+    error: view.error || undefined,
+    hasIncident: state === 'FAILED',
+    enqueuedAtMs: enqueuedAt < 0 ? undefined : BigInt(enqueuedAt),
+    dueAtMs: state === 'DELAYED' || state === 'RETRYING' ? BigInt(view.dueAt) : undefined,
+    callerKey: callerKey < 0 ? undefined : wireKey(partition, callerKey),
+  };
+}
+
+/** What {@link runOfView} and {@link reportsOf} give together, or {@link runOfItem} with the data. Texts are as the history keeps them. */
+export function wholeRun(partition: number, key: number, view: RunView, reports: RunReports): Run {
+  const { startedAt, done, total, message, endedAt, result } = reports;
+  const run = runOfView(partition, key, endedAt < 0 ? view : { ...view, businessId: readableText(view.businessId) });
+  if (done >= 0)
+    run.progress = { done: BigInt(done), of: total === 0 ? undefined : BigInt(total), message: readableText(message) || undefined };
+  if (startedAt >= 0) run.startedAtMs = BigInt(startedAt);
+  return endedAt < 0 ? run : Object.assign(run, { endedAtMs: BigInt(endedAt), result });
+}
+
+/** Empty for a run that is in no sequence, or has no id. */
+export function idInSequenceOf({ options }: Item<'runs'>): string {
+  return options === null ? '' : ((JSON.parse(options) as StoredRunOptions)[7] ?? '');
+}
+
+export function runOfItem(item: Item<'runs'>): Run {
+  const { state, parentProcessInstanceKey: caller } = item;
+  const id = idInSequenceOf(item);
+  const msOf = (date: string | null): bigint | undefined => (date === null ? undefined : BigInt(Date.parse(date)));
+  return {
+    key: BigInt(item.processInstanceKey),
+    ...common(item, caller === null ? (item.businessId ?? '') : ''),
+    ...(id !== '' && { id }),
+    error: state === 'COMPLETED' ? undefined : (item.errorMessage ?? undefined),
+    hasIncident: state === 'FAILED' && item.isOpen,
+    waitingFor: item.lacksWorker ? NO_FITTING_WORKER : undefined,
+    ...reportsOf(item),
+    queue: item.queue ?? undefined,
+    enqueuedAtMs: msOf(item.startDate),
+    dueAtMs: msOf(item.dueDate),
+    endedAtMs: msOf(item.endDate),
+    callerKey: caller === null ? undefined : BigInt(caller),
+  };
+}
+
+/** What only the history knows of a run. */
+export function reportsOf(item: Item<'runs'>): Pick<Run, 'progress' | 'startedAtMs'> {
+  return { progress: progressOf(item), startedAtMs: item.firstLeaseDate ? BigInt(Date.parse(item.firstLeaseDate)) : undefined };
+}
+
+function progressOf({ done, of, progressMessage }: Item<'runs'>): RunProgress | undefined {
+  if ((done ?? of ?? progressMessage) === null) return undefined;
+  return {
+    done: done === null ? undefined : BigInt(done),
+    of: of === null ? undefined : BigInt(of),
+    message: progressMessage ?? undefined,
+  };
+}

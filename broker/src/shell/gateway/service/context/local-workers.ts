@@ -1,0 +1,127 @@
+/** The workers that are connected to this gateway. Their free slots are read when somebody asks, not kept up to date. */
+import type { ConnectedWorker } from '@millrace/proto/v1/workers';
+import type { Clock } from '../../../platform/clock.ts';
+import type { JobSelection } from './job-source.ts';
+import { RecentDeliveries, type Recipient } from './recent-deliveries.ts';
+import { readUserAgent } from './user-agent.ts';
+
+/** A worker is listed for so long after its last poll, ms. It does not poll while it is full, or backs off. */
+export const POLL_LINGER_MS = 30_000;
+/** Most pairs of a worker and a job type that are remembered between their polls. */
+export const POLLERS_MAX = 10_000;
+/** A poller whose name, user agent, type and tenants have more characters is only listed while its poll is open. */
+const POLLER_LENGTH_MAX = 4_096;
+/** Characters of a name or user agent that are kept. */
+const TEXT_LENGTH_MAX = 256;
+
+/** How a call gets its jobs, and what the client says about itself. */
+export interface WorkerOrigin {
+  readonly protocol: 'job-stream' | 'push' | 'grpc-poll' | 'rest-poll' | 'proxy';
+  readonly userAgent: string | undefined;
+}
+
+/** Credits that the job types of a stream share. */
+interface SharedSlots {
+  readonly open: number;
+}
+
+/** One call's demand for one job type. */
+export interface WorkerDemand {
+  /** Undefined: the protocol does not tell. */
+  freeSlots(): number | undefined;
+  readonly pool?: SharedSlots | undefined;
+}
+
+/** A worker's demand for one job type, over all its calls. */
+interface Entry {
+  readonly key: string;
+  readonly recipient: Recipient;
+  readonly userAgent: string;
+  readonly type: string;
+  readonly tenantIds: readonly string[];
+  readonly sinceMs: number;
+  /** The calls that are open. */
+  readonly demands: WorkerDemand[];
+  lastSeenMs: number;
+}
+
+/** What a call keeps while it asks for jobs. */
+export interface Registration {
+  readonly recipient: Recipient;
+  /** `mayReturn`: the worker is expected to ask again. Further calls do nothing. */
+  end(mayReturn: boolean): void;
+}
+
+/** One job type of one worker. */
+export interface LocalSubscription {
+  readonly worker: Omit<ConnectedWorker, 'subscriptions' | 'freeSlots'>;
+  readonly type: string;
+  readonly tenantIds: readonly string[];
+  readonly demands: readonly WorkerDemand[];
+}
+
+export class LocalWorkers {
+  readonly deliveries: RecentDeliveries;
+  readonly #clock: Clock;
+  readonly #entries = new Map<string, Entry>();
+  #sweptMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.deliveries = new RecentDeliveries(clock);
+  }
+
+  /** A worker that polls again and again finds its entry. */
+  register(origin: WorkerOrigin, { worker, type, tenantIds }: JobSelection, demand: WorkerDemand): Registration {
+    const { protocol } = origin;
+    const [name, userAgent] = [cut(worker), cut(origin.userAgent ?? '')];
+    const key = `${protocol} ${name.length} ${userAgent.length} ${type.length} ${name}${userAgent}${type}${tenantIds.join()}`;
+    let entry = this.#entries.get(key);
+    if (entry === undefined) {
+      if (this.#clock.monotonicMs() - this.#sweptMs > POLL_LINGER_MS) this.#sweep();
+      entry = { key, recipient: { name, protocol }, userAgent, type, tenantIds, sinceMs: this.#clock.nowMs(), demands: [], lastSeenMs: 0 };
+      this.#entries.set(key, entry);
+    }
+    const own = entry;
+    own.demands.push(demand);
+    return { recipient: own.recipient, end: (mayReturn) => this.#end(own, demand, mayReturn) };
+  }
+
+  /** `gateways` is left to whoever asks. */
+  subscriptions(): LocalSubscription[] {
+    this.#sweep();
+    const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();
+    return [...this.#entries.values()].map(({ recipient, userAgent, type, tenantIds, sinceMs, demands, lastSeenMs }) => {
+      const lastSeen = demands.length > 0 ? '' : new Date(lastSeenMs + offsetMs).toISOString();
+      const worker = {
+        ...recipient,
+        ...readUserAgent(userAgent),
+        userAgent,
+        gateways: [],
+        since: new Date(sinceMs).toISOString(),
+        lastSeen,
+      };
+      return { worker, type, tenantIds, demands };
+    });
+  }
+
+  #end(entry: Entry, demand: WorkerDemand, mayReturn: boolean): void {
+    const index = entry.demands.indexOf(demand);
+    if (index < 0) return;
+    entry.demands.splice(index, 1);
+    if (entry.demands.length > 0) return;
+    entry.lastSeenMs = this.#clock.monotonicMs();
+    if (!mayReturn || this.#entries.size > POLLERS_MAX || entry.key.length > POLLER_LENGTH_MAX) this.#entries.delete(entry.key);
+  }
+
+  #sweep(): void {
+    this.#sweptMs = this.#clock.monotonicMs();
+    for (const { key, demands, lastSeenMs } of this.#entries.values())
+      if (demands.length === 0 && this.#sweptMs - lastSeenMs > POLL_LINGER_MS) this.#entries.delete(key);
+  }
+}
+
+/** A slice would keep the whole text alive, so a long one is copied. */
+function cut(text: string): string {
+  return text.length <= TEXT_LENGTH_MAX ? text : Buffer.from(text.slice(0, TEXT_LENGTH_MAX)).toString();
+}

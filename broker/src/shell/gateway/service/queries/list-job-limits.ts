@@ -1,0 +1,29 @@
+/** Reads the limits of job types, and their use, from a partition. */
+import { type JobLimitUse, LimitsService, type ListJobLimitsRequest, type ListJobLimitsResponse } from '@millrace/proto/v1/limits';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { jobLimitUse, type LimitUse } from '../../../../core/protocol/values/job-limit.ts';
+import { expectRecord } from '../context/command-rpc.ts';
+import type { QueryRpc } from '../dispatch/query-rpc.ts';
+import { operations } from '../operations/operations.ts';
+import { refuse } from '../requests/refusal.ts';
+
+export const listJobLimits: QueryRpc<ListJobLimitsRequest, ListJobLimitsResponse> = {
+  name: 'v1.ListJobLimits',
+  operation: operations.listJobLimits,
+  method: LimitsService.listJobLimits,
+  check: (_request, { caller }) =>
+    caller?.grant(operations.listJobLimits).limits === undefined
+      ? undefined
+      : refuse(status.PERMISSION_DENIED, 'limits count over all tenants and processes, and the rules of --access allow only some'),
+  prepare: ({ type }) => ({ valueType: 'JOB_LIMIT_USE', intent: 'INSPECT', key: -1, value: jobLimitUse.codec.complete({ type }) }),
+  respond(answer) {
+    const record = expectRecord(answer, 'JOB_LIMIT_USE');
+    return isProblem(record) ? record : { limits: record.value.limits.map(toWire), isIncomplete: false, gaps: [] };
+  },
+};
+
+function toWire({ running, waiting, keys, awaited, isDivided, ...terms }: LimitUse): JobLimitUse {
+  const limit = isDivided ? terms : { ...terms, perCluster: true };
+  return { limit, running, waiting, keys: [...keys], awaitedPartitions: [...awaited], differsBetweenClusters: false };
+}
