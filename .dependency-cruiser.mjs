@@ -107,6 +107,30 @@ function layered(name, root, parts) {
 
 const engineLayers = ['upgrade', 'state', 'processing', 'routing', 'jobs', 'journal', 'bpmn', 'runs', 'fleet', 'commands', 'engine.ts'];
 
+const serviceLayers = [
+  'requests',
+  'operations',
+  'routing',
+  'authorization',
+  'context',
+  'dispatch',
+  'queries',
+  'commands',
+  'jobs',
+  'workers',
+  'enqueue',
+  'runs',
+  'schedules',
+  'batch-operations',
+  'erasure',
+  'records',
+  'admin',
+  'proxied',
+  'cluster-repairs.ts',
+  'create-context.ts',
+  'testing',
+];
+
 /** One package that only some folders may use. */
 function only(packageName, folders) {
   return border(
@@ -226,6 +250,7 @@ export default {
 
     ...layerBorders,
     border('shell-has-named-layers-only', 'name a new folder in `layers`', [shell, filesOf(Object.keys(layers))], ['.']),
+    ...layered('service', `${shell}gateway/service/`, serviceLayers),
     border('service-uses-no-server', 'operations know no transport', [`${shell}gateway/service/`], ['^(node:)?(net|tls|https?|http2)$']),
 
     only('ai', '^packages/agent/'),

@@ -92,6 +92,13 @@ const orders = {
     ...'upgrade state processing routing jobs journal bpmn runs fleet commands'.split(' ').map((part) => `${part}/target.ts`),
     'engine.ts',
   ].map((file) => `broker/src/core/engine/${file}`),
+  service: [
+    ...'requests operations routing authorization context dispatch queries commands jobs'.split(' '),
+    ...'workers enqueue runs schedules batch-operations erasure records admin proxied'.split(' '),
+  ]
+    .map((part) => `${part}/target.ts`)
+    .concat('create-context.ts')
+    .map((file) => `broker/src/shell/gateway/service/${file}`),
 };
 
 /** The imports of each part by each other one. */

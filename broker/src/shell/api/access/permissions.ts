@@ -1,4 +1,4 @@
-/** The words of `--access`. The table in `service/operations.ts` says what each permission allows. */
+/** The words of `--access`. The table in `service/operations/operations.ts` says what each permission allows. */
 import type { Permission } from '../../gateway/service/operations/operations.ts';
 
 /** Value of `--access`: the broker does not ask who calls, whoever can reach it. */

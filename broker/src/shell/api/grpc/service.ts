@@ -3,8 +3,8 @@
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import type { CommandRpc, CommandSteps } from '../../gateway/service/context/command-rpc.ts';
 import type { GatewayContext, ServiceContext } from '../../gateway/service/context/gateway-context.ts';
+import type { QueryRpc } from '../../gateway/service/context/query-rpc.ts';
 import type { Requester } from '../../gateway/service/context/submit.ts';
-import type { QueryRpc } from '../../gateway/service/dispatch/query-rpc.ts';
 import type { Merge } from '../../gateway/service/operations/merge.ts';
 import type { CarriedRouting, NameWith, Operation, operations } from '../../gateway/service/operations/operations.ts';
 import type { Refusal } from '../../gateway/service/requests/refusal.ts';

@@ -1,6 +1,6 @@
 /** The service millrace.v1.BatchOperations. Behind a proxy an operation has parts in several clusters, so each call waits for all. */
 import * as wire from '@millrace/proto/v1/batch_operations';
-import type { BatchControl } from '../../gateway/service/batch-operations/batch-records.ts';
+import type { BatchControl } from '../../gateway/service/context/batch-types.ts';
 import type { OperationName } from '../../gateway/service/operations/operations.ts';
 import { checkedVariables } from '../../gateway/service/requests/request-fields.ts';
 import { service } from '../grpc/service.ts';

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import type { ClockMove } from '../../gateway/service/admin/clock-move.ts';
+import type { ClockMove } from '../../gateway/service/context/gateway-context.ts';
 import { parseRequestDurationMs } from '../../platform/duration.ts';
 import { accepted, invalidRequest } from '../http/problem-document.ts';
 import { answerJson, type PageRequest, type ProcessView, startedGateway } from './page-request.ts';

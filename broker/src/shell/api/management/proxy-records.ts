@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { FollowRequest, type FollowResponse } from '@millrace/proto/v1/records';
 import { partitionNumber } from '../../../core/protocol/key.ts';
-import type { FollowOutput } from '../../gateway/service/records/follow.ts';
+import type { FollowOutput } from '../../gateway/service/context/repairs.ts';
 import { invalidRequest, refusedRequest } from '../http/problem-document.ts';
 import { type PageRequest, startedGateway } from './page-request.ts';
 import type { ProxyView } from './proxy-pages.ts';

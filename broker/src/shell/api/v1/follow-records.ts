@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { type FollowRequest, type FollowResponse, RecordsService } from '@millrace/proto/v1/records';
 import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
-import type { FollowOutput } from '../../gateway/service/records/follow.ts';
+import type { FollowOutput } from '../../gateway/service/context/repairs.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { service } from '../grpc/service.ts';

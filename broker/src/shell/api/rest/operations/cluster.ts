@@ -1,7 +1,6 @@
 /** Operations about the cluster: topology, status, clock, and who the caller is. */
 
-import type { ClockMove } from '../../../gateway/service/admin/clock-move.ts';
-import type { ServiceContext } from '../../../gateway/service/context/gateway-context.ts';
+import type { ClockMove, ServiceContext } from '../../../gateway/service/context/gateway-context.ts';
 import { operations } from '../../../gateway/service/operations/operations.ts';
 import { DEFAULT_TENANT } from '../../../gateway/service/requests/request-fields.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';

@@ -8,7 +8,7 @@ import type { BatchOperationState } from '../../../../core/protocol/values/batch
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
-import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';
+import type { BatchPlan } from '../../service/context/batch-types.ts';
 import { clusterOfKey } from './coverage.ts';
 
 export type Part = Item<'batchOperations'>;

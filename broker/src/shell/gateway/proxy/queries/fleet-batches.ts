@@ -9,10 +9,9 @@ import {
 } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { PositionToken, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { canChange, notChangeable } from '../../service/batch-operations/batch-records.ts';
-import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';
-import { type ChosenItems, ItemList, visitItems } from '../../service/batch-operations/item-list.ts';
-import { type BatchHead, itemRecords, type WrittenBatch } from '../../service/batch-operations/start-batch.ts';
-import type { BatchChange } from '../../service/context/repairs.ts';
+import { ItemList, visitItems } from '../../service/batch-operations/item-list.ts';
+import { itemRecords } from '../../service/batch-operations/start-batch.ts';
+import type { BatchChange, BatchHead, BatchPlan, ChosenItems, WrittenBatch } from '../../service/context/batch-types.ts';
 import type { Requester } from '../../service/context/submit.ts';
 import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import { scatter } from '../../service/routing/scatter.ts';

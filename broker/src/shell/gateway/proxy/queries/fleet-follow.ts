@@ -5,7 +5,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { CallFailure } from '../../fleet/channel.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
-import type { FollowCall, FollowOutput } from '../../service/records/follow.ts';
+import type { FollowCall, FollowOutput } from '../../service/context/repairs.ts';
 import { type FollowContext, type FollowTargets, followTargets } from '../../service/records/follow-targets.ts';
 import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import { refusalOfCluster } from '../cluster-calls.ts';

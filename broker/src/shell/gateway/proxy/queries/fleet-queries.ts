@@ -8,9 +8,8 @@ import { type ReadInstanceRecordsRequest, RepairsService } from '../../../../gen
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
 import type { PositionToken, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { locateAt, locateAtLost } from '../../fleet/locate-keys.ts';
-import type { Repairs } from '../../service/context/repairs.ts';
+import type { InstanceRecords, Repairs } from '../../service/context/repairs.ts';
 import type { FollowContext } from '../../service/records/follow-targets.ts';
-import type { InstanceRecords } from '../../service/records/instance-records.ts';
 import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import { type Locate, locateInFleet } from '../../service/routing/moved-keys.ts';
 import { callCluster, refusalOfCluster } from '../cluster-calls.ts';

@@ -5,22 +5,13 @@ import type { PositionToken } from '@millrace/proto/v1/position';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
-import type { ClockControl, GatewayContext } from '../context/gateway-context.ts';
+import type { ClockControl, ClockMove, GatewayContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
 import { submitAll } from '../dispatch/command-batch.ts';
 import { operations } from '../operations/operations.ts';
 import { positionToken } from '../requests/position-token.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { answersOf } from '../routing/scatter.ts';
-
-/** One move of the controlled clock. */
-export type ClockMove =
-  /** Stops the clock at this instant, milliseconds since 1970. */
-  | { readonly kind: 'PIN'; readonly atMs: number }
-  /** Moves the clock forward, milliseconds. */
-  | { readonly kind: 'ADVANCE'; readonly byMs: number }
-  /** Lets the clock run with the clock of the system again. */
-  | { readonly kind: 'RESET' };
 
 const OPERATIONS = { PIN: operations.pinClock, ADVANCE: operations.advanceClock, RESET: operations.resetClock };
 

@@ -2,18 +2,16 @@
 
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { Value } from '../../../../core/protocol/value-types.ts';
 import { type BatchOperationState, batchOperation } from '../../../../core/protocol/values/batch-operation.ts';
 import type { PositionToken } from '../../../downstream/read-model/queries.ts';
+import type { Batch, BatchControl } from '../context/batch-types.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
 import { submitCommand } from '../context/submit.ts';
 import { operations } from '../operations/operations.ts';
 import { positionToken } from '../requests/position-token.ts';
-import type { Refusal } from '../requests/refusal.ts';
-import { refuse } from '../requests/refusal.ts';
+import { type Refusal, refuse } from '../requests/refusal.ts';
 
-export type Batch = Value<'BATCH_OPERATION'>;
 export type BatchIntent = 'CREATE' | 'ADD_ITEMS' | 'ADVANCE' | 'CHANGE_STATE';
 
 /** Where something was written. */
@@ -59,8 +57,6 @@ export function changeBatchState(
 
 /** The states that users can give an operation, each with the states from which that is possible. */
 const CONTROLS = { CANCELED: ['CREATED', 'ACTIVE', 'SUSPENDED'], SUSPENDED: ['ACTIVE'], ACTIVE: ['SUSPENDED'] } as const;
-export type BatchControl = keyof typeof CONTROLS;
-
 export function isBatchControl(state: string): state is BatchControl {
   return Object.hasOwn(CONTROLS, state);
 }

@@ -10,32 +10,12 @@ import { resolveIncident } from '../commands/resolve-incident.ts';
 import { setVariablesEverywhere } from '../commands/set-variables.ts';
 import { resumeProcessInstance, suspendProcessInstance } from '../commands/suspension-commands.ts';
 import { updateJobRetries } from '../commands/update-job-retries.ts';
+import type { BatchPlan } from '../context/batch-types.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
 import { submitCommand } from '../context/submit.ts';
 import type { Refusal } from '../requests/refusal.ts';
 import { moveItem } from './move-commands.ts';
-import type { MovePlan } from './move-plan.ts';
-
-/** What is done with each item. Each type uses some of the members. */
-export interface BatchPlan extends MovePlan {
-  /** What people call the items, such as the name of an element. */
-  readonly label?: string;
-  /** Most items per second. Default: as many as the broker has room for. */
-  readonly rate?: number;
-  /** RESOLVE_INCIDENT: tries that a job without any gets. */
-  readonly retries?: number;
-  /** MIGRATE_PROCESS_INSTANCE. The key is decimal digits. */
-  readonly targetProcessDefinitionKey?: string;
-  readonly mappingInstructions?: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
-  /** Both are true by default. */
-  readonly checkJoins?: boolean | undefined;
-  readonly checkCompensation?: boolean | undefined;
-  /** MODIFY_PROCESS_INSTANCE */
-  readonly moveInstructions?: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
-  /** ADD_VARIABLE: JSON text of an object. */
-  readonly variables?: string;
-}
 
 /** What the commands for one item need. */
 export interface ItemCall {

@@ -2,25 +2,10 @@
 
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { turn } from '../../../platform/event-loop.ts';
+import type { BatchItem, ChosenItems } from '../context/batch-types.ts';
 
 /** Items that are compressed together: about a millisecond. */
 const ITEMS_PER_CHUNK = 1_000;
-
-/** One thing to act on. */
-export interface BatchItem {
-  /** Key of an incident or a process instance. */
-  readonly itemKey: string;
-  readonly processInstanceKey: string;
-  readonly processDefinitionId: string;
-  readonly tenantId: string;
-  /** The job of an incident that cannot be resolved before the job has new tries. */
-  readonly jobKey?: string | undefined;
-}
-
-/** Items that can be gone through more than once. */
-export interface ChosenItems extends Iterable<BatchItem> {
-  readonly length: number;
-}
 
 export class ItemList implements ChosenItems {
   /** Texts, because a buffer of zlib keeps its whole block of 16 KiB. */

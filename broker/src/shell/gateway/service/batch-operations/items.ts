@@ -6,7 +6,8 @@ import { type BatchOperationType } from '../../../../core/protocol/values/batch-
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { both, visitAll } from '../../../downstream/read-model/whole-searches.ts';
-import { type BatchItem, type ChosenItems, ItemList, piecesOf } from './item-list.ts';
+import type { BatchItem, ChosenItems } from '../context/batch-types.ts';
+import { ItemList, piecesOf } from './item-list.ts';
 
 /** Items are looked up by so many keys with one question. */
 const KEYS_PER_QUESTION = 5_000;

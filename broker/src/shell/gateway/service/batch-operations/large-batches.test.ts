@@ -6,9 +6,10 @@ import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { BATCH_ITEMS_MAX, batchOperation } from '../../../../core/protocol/values/batch-operation.ts';
 import { SqlDatabase } from '../../../downstream/read-model/database.ts';
 import { batchItemKey, batchPlaceSql } from '../../../downstream/read-model/part-keys.ts';
+import { clusterRepairs } from '../cluster-repairs.ts';
+import type { Batch } from '../context/batch-types.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
-import { clusterRepairs } from '../context/repairs.ts';
-import type { Batch, BatchIntent } from './batch-records.ts';
+import type { BatchIntent } from './batch-records.ts';
 
 const EVENTS = { CREATE: 'CREATED', ADD_ITEMS: 'ITEMS_ADDED', ADVANCE: 'ADVANCED', CHANGE_STATE: 'STATE_CHANGED' };
 

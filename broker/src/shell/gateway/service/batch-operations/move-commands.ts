@@ -6,13 +6,13 @@ import { status } from '../../../../core/protocol/status.ts';
 import { fleetDelivery } from '../../../../core/protocol/values/linked-cluster.ts';
 import { sleep } from '../../../platform/timers.ts';
 import { moveInstance } from '../commands/move-instance.ts';
+import type { MovePlan } from '../context/batch-types.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
 import { submitCommand } from '../context/submit.ts';
 import { submitAll } from '../dispatch/command-batch.ts';
 import { operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
-import type { MovePlan } from './move-plan.ts';
 
 /** Attempts for an instance that is in the middle of a step, and the pause between them in milliseconds. */
 const BUSY_ATTEMPTS_MAX = 3;

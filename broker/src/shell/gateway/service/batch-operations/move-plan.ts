@@ -4,20 +4,8 @@ import { ClusterState, type ListClustersResponse } from '@millrace/proto/v1/flee
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import type { MovePlan } from '../context/batch-types.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
-
-/** The members of a plan for MOVE_PROCESS_INSTANCE. */
-export interface MovePlan {
-  readonly sourceClusterId?: number;
-  /** Default: for each instance the owner of its id, or else any other active cluster. */
-  readonly targetClusterId?: number;
-  /** Also moves instances that wait for a signal. They can miss one that is broadcast meanwhile, or get it twice. */
-  readonly allowsSignals?: boolean;
-  /** Nothing moves. Items complete if the source knows no obstacle. */
-  readonly isDryRun?: boolean;
-  /** Afterwards the buffered messages of the source move, which must be draining. */
-  readonly withMessages?: boolean;
-}
 
 /** Returns the numbers of the source's partitions, or why the move cannot begin. `ownId`: the cluster of a broker that is asked. */
 export function sourcePartitions(plan: MovePlan, fleet: ListClustersResponse | undefined, ownId: number): readonly number[] | Refusal {

@@ -2,16 +2,14 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
-import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { Caller } from '../authorization/caller.ts';
+import type { Batch, BatchPlan, ChosenItems, WrittenBatch } from '../context/batch-types.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
 import { scopeOf } from '../dispatch/queries.ts';
 import { type Operation, operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
-import type { Batch } from './batch-records.ts';
-import type { BatchPlan } from './item-commands.ts';
-import { type ChosenItems, piecesOf, visitItems } from './item-list.ts';
+import { piecesOf, visitItems } from './item-list.ts';
 
 /** Items that are written with one record. */
 const ITEMS_PER_RECORD = 5_000;
@@ -37,15 +35,6 @@ export function batchScope(
   }
   return (type === 'MOVE_PROCESS_INSTANCE' ? caller?.grant(operations.moveInstance).refusal : undefined) ?? scope;
 }
-
-/** An operation that was started or changed, and where that was written: in one place for each cluster. */
-export interface WrittenBatch {
-  readonly batchOperationKey: bigint;
-  readonly positions: readonly PositionToken[];
-}
-
-/** What an operation says about itself, besides its plan. */
-export type BatchHead = Pick<Batch, 'operationType' | 'bpmnProcessId' | 'tenantId'>;
 
 /** Writes an operation with its items. The broker begins when all of them are there. */
 export async function startBatch(

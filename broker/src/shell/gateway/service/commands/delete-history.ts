@@ -6,16 +6,12 @@ import { status } from '../../../../core/protocol/status.ts';
 import { historyDeletion } from '../../../../core/protocol/values/history-deletion.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
-import { type Requester, type WrittenCommand } from '../context/submit.ts';
+import type { DeleteHistoryRequest } from '../context/repairs.ts';
+import type { Requester, WrittenCommand } from '../context/submit.ts';
 import { changeableInstance } from '../dispatch/queries.ts';
 import { operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { operationReferenceOf } from '../requests/request-fields.ts';
-
-export interface DeleteHistoryRequest {
-  readonly processInstanceKey: bigint;
-  readonly operationReference?: bigint | undefined;
-}
 
 /** The engine has forgotten a finished instance, so whoever submits this checks the rules and the state in the history. */
 export const deleteHistory: CommandRpc<DeleteHistoryRequest, WrittenCommand> = {

@@ -8,9 +8,9 @@ import type { Value } from '../../../../core/protocol/value-types.ts';
 import { jobOptionsProblem, runOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
 import { FailureDetails } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
-import { jobOptionsOf, unsetOptionsOf } from '../enqueue/enqueue-command.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec, type Message, OUTCOME } from '../requests/command-codec.ts';
+import { jobOptionsOf, unsetOptionsOf } from '../requests/job-options.ts';
 import { checkedVariables, durationMs } from '../requests/request-fields.ts';
 import { jobCommand, type OfJob } from './job-command.ts';
 

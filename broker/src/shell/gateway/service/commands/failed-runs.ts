@@ -14,7 +14,7 @@ import { type Requester, submitCommand } from '../context/submit.ts';
 import { type Operation, operations } from '../operations/operations.ts';
 import { commandCodec } from '../requests/command-codec.ts';
 import type { Refusal } from '../requests/refusal.ts';
-import { BAD_TOKEN } from '../runs/run-pages.ts';
+import { BAD_TOKEN } from '../requests/refusal.ts';
 import type { Target } from './run-commands.ts';
 import { runOfView } from './run-messages.ts';
 

@@ -8,7 +8,7 @@ import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { EDITION, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../../core/protocol/values/journal.ts';
-import { jobOptionsOf, unsetOptionsOf } from '../enqueue/enqueue-command.ts';
+import { jobOptionsOf, unsetOptionsOf } from '../requests/job-options.ts';
 import { JsonScan } from '../requests/json-scan.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { checkedVariables, durationMs } from '../requests/request-fields.ts';

@@ -13,9 +13,7 @@ import type { Logger } from '../../../platform/logger.ts';
 import type { Random } from '../../../platform/random.ts';
 import type { SameDelay } from '../../../platform/same-delay.ts';
 import type { Timers } from '../../../platform/timers.ts';
-import type { ClockMove } from '../admin/clock-move.ts';
 import type { PostRefresh } from '../authorization/refresh-board.ts';
-import type { Query } from '../dispatch/query-rpc.ts';
 import type { Refusal } from '../requests/refusal.ts';
 import type { Router } from '../routing/router.ts';
 import type { CanceledJobs } from './canceled-jobs.ts';
@@ -24,6 +22,7 @@ import type { FleetService } from './fleet-service.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
 import type { JobSources } from './job-source.ts';
 import type { LocalWorkers } from './local-workers.ts';
+import type { Query } from './query-rpc.ts';
 import type { RemovalAnswer, RemovalOrder } from './removal-progress.ts';
 import type { Repairs } from './repairs.ts';
 import type { Requester, Submit } from './submit.ts';
@@ -168,3 +167,12 @@ export interface ClockControl {
   advance(byMs: number): Problem | undefined;
   reset(): void;
 }
+
+/** One move of the controlled clock. */
+export type ClockMove =
+  /** Stops the clock at this instant, milliseconds since 1970. */
+  | { readonly kind: 'PIN'; readonly atMs: number }
+  /** Moves the clock forward, milliseconds. */
+  | { readonly kind: 'ADVANCE'; readonly byMs: number }
+  /** Lets the clock run with the clock of the system again. */
+  | { readonly kind: 'RESET' };

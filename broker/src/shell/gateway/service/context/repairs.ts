@@ -1,41 +1,17 @@
 /** What repairs need beyond queries and the commands of clients. A broker has it from its partitions, a proxy from its clusters. */
 
-import { clusterOfKey } from '../../../../core/protocol/key.ts';
-import { isProblem } from '../../../../core/protocol/problem.ts';
-import { status } from '../../../../core/protocol/status.ts';
-import { keysToReserve } from '../../../../core/protocol/values/batch-operation.ts';
+import type { FollowRequest, FollowResponse } from '@millrace/proto/v1/records';
+import type {
+  FindReferencedObjectsRequest,
+  FindReferencedObjectsResponse,
+  InspectErasureResponse,
+} from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
-import {
-  type BatchControl,
-  type BatchRecord,
-  canChange,
-  changeBatchState,
-  notChangeable,
-  writeBatch,
-} from '../batch-operations/batch-records.ts';
-import type { BatchPlan } from '../batch-operations/item-commands.ts';
-import { type BatchItem, type ChosenItems, visitItems } from '../batch-operations/item-list.ts';
-import { type BatchHead, itemRecords, type WrittenBatch } from '../batch-operations/start-batch.ts';
-import { type DeleteHistoryRequest, deleteHistory } from '../commands/delete-history.ts';
-import { type ErasureView, inspectErasure } from '../erasure/inspect-erasure.ts';
-import { type ErasureStep, writeErasure } from '../erasure/write-erasure.ts';
-import { type ObjectPage, type ObjectSearch, objectsOfCluster } from '../queries/referenced-objects.ts';
-import { type FollowCall, follow } from '../records/follow.ts';
-import { type InstanceRecords, recordsOfInstance } from '../records/instance-records.ts';
-import { type Refusal, refuse } from '../requests/refusal.ts';
-import { latestPosition } from '../routing/latest-position.ts';
-import { type Locate, locateInCluster, locateInFleet } from '../routing/moved-keys.ts';
-import type { GatewayContext } from './gateway-context.ts';
-import { type Requester, submitCommand, type WrittenCommand } from './submit.ts';
-
-/** A wish to cancel, suspend or resume a batch operation. */
-export interface BatchChange {
-  readonly key: bigint;
-  readonly to: BatchControl;
-  /** Asks the read model about what the caller may change. It throws if there is no answer. */
-  find<T extends Freshness>(question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>): Promise<T>;
-}
+import type { PositionToken } from '../../../downstream/read-model/queries.ts';
+import type { Refusal } from '../requests/refusal.ts';
+import type { Locate } from '../routing/moved-keys.ts';
+import type { BatchChange, BatchHead, BatchPlan, ChosenItems, WrittenBatch } from './batch-types.ts';
+import type { Requester, WrittenCommand } from './submit.ts';
 
 /** The caller's permission is checked before each of these. */
 export interface Repairs {
@@ -68,72 +44,48 @@ export function actorName({ caller, actor }: Requester): string | undefined {
   return caller?.name ?? actor;
 }
 
-/** Returns the repairs of a member of one cluster. Its context is asked for later, because they are part of it. */
-export function clusterRepairs(context: () => GatewayContext): Repairs {
-  return {
-    async processedPosition(key) {
-      const partition = context().router.ofKey(key);
-      return isProblem(partition) ? partition : await latestPosition(partition);
-    },
-    partitionNumbers: () => context().router.all.map(({ number }) => number),
-    async refreshPartitions() {
-      const { router } = context();
-      const deployment = router.deployment();
-      // A leader that does not answer fails the question for its position.
-      const told = isProblem(deployment) ? undefined : await deployment.leaderStatus?.().catch(() => undefined);
-      if ((told?.partitionCount ?? 0) <= router.all.length) return undefined;
-      return refuse(status.UNAVAILABLE, `the gateway is not yet aware of all ${told?.partitionCount} partitions: repeat the call`, {
-        name: 'NOT_WRITTEN',
-      });
-    },
-    async locate(keys) {
-      const { router, timers, link, cluster } = context();
-      const own: Locate = () => locateInCluster(router.all, timers, keys);
-      return await locateInFleet(new Map([[cluster.clusterId, own], ...((await link?.moved.others()) ?? [])]), keys);
-    },
-    async startBatch(head, plan, items, requester) {
-      // These commands do not follow a key to another cluster.
-      const isLocal = head.operationType === 'DELETE_PROCESS_INSTANCE' || head.operationType === 'MOVE_PROCESS_INSTANCE';
-      let abroad: BatchItem | undefined;
-      if (isLocal)
-        await visitItems(items, (item) => {
-          if (clusterOfKey(BigInt(item.itemKey)) !== context().cluster.clusterId) abroad ??= item;
-        });
-      if (abroad !== undefined)
-        return refuse(
-          status.FAILED_PRECONDITION,
-          `the filter leads to instance ${abroad.itemKey} in another cluster: send the request to a proxy`,
-        );
-      const actor = actorName(requester);
-      const reservedKeys = keysToReserve(items.length);
-      const created = await writeBatch(
-        context(),
-        'CREATE',
-        { ...head, reservedKeys, plan: JSON.stringify(plan), startedBy: actor ?? '' },
-        { actor },
-      );
-      if (isProblem<Refusal>(created)) return created;
-      const key = created.batchOperationKey;
-      for (const some of itemRecords(items)) {
-        const added = await writeBatch(context(), 'ADD_ITEMS', { items: some }, { key });
-        if (isProblem<Refusal>(added)) return added;
-      }
-      return writtenBatch(await changeBatchState(context(), key, 'ACTIVE'));
-    },
-    async changeBatch({ key, to, find }, requester) {
-      const { item } = await find((readModel, options) => readModel.get('batchOperations', String(key), options));
-      if (!canChange(item?.state, to)) return notChangeable(key, to);
-      return writtenBatch(await changeBatchState(context(), key, to, actorName(requester)));
-    },
-    deleteHistory: (request, requester) => submitCommand(deleteHistory, request, context(), { actor: actorName(requester) }),
-    eraseHistory: (step, requester) => writeErasure(step, context(), actorName(requester)),
-    inspectErasure: (awaited, requester) => inspectErasure(awaited, context(), requester),
-    referencedObjects: (search) => objectsOfCluster(search, context()),
-    recordsOf: (instance, _requester, signal) => recordsOfInstance(instance, context(), signal),
-    follow: (call) => follow(call, context()),
-  };
+export interface DeleteHistoryRequest {
+  readonly processInstanceKey: bigint;
+  readonly operationReference?: bigint | undefined;
 }
 
-function writtenBatch(record: BatchRecord | Refusal): WrittenBatch | Refusal {
-  return isProblem<Refusal>(record) ? record : { batchOperationKey: record.batchOperationKey, positions: [record.written] };
+export type ErasureView = InspectErasureResponse;
+
+/** See `EraseHistoryRequest`. */
+export interface ErasureStep {
+  readonly messageKeys: readonly bigint[];
+  readonly actionKeys: readonly bigint[];
+  readonly instanceKeys: readonly bigint[];
+  readonly evaluationKeys: readonly bigint[];
+  readonly rewritesHistory: boolean;
 }
+
+/** A reader of the log. */
+export interface FollowCall {
+  readonly request: FollowRequest;
+  /** Aborts when the reader has gone. */
+  readonly signal: AbortSignal;
+  /** Begins the messages of one partition. `progress` returns a message without records, which can be sent at any time. */
+  openOutput(progress: () => FollowResponse): FollowOutput;
+}
+
+export interface FollowOutput {
+  /** Resolves when the reader has room for more, or when `stopped` aborts. */
+  send(response: FollowResponse, stopped: AbortSignal): Promise<void>;
+  close(): void;
+}
+
+/** A cluster of an earlier release sends its proxy neither of the two causes. */
+export interface InstanceRecords {
+  readonly isComplete: boolean;
+  /** The log no longer has the first records. */
+  readonly lacksBeginning?: boolean;
+  /** A limit was reached. */
+  readonly hasMore?: boolean;
+  /** JSON texts, the oldest first. */
+  readonly records: readonly string[];
+}
+
+export type ObjectPage = FindReferencedObjectsResponse;
+
+export type ObjectSearch = FindReferencedObjectsRequest;

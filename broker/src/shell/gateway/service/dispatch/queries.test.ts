@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { PartitionList } from '../../../partition/replica/partition-list.ts';
+import { clusterRepairs } from '../cluster-repairs.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
-import { clusterRepairs } from '../context/repairs.ts';
 import { Router } from '../routing/router.ts';
 import { allPositions } from './queries.ts';
 

@@ -1,7 +1,7 @@
 /** Converts between the contract's request to enqueue a job and its records. */
 
 import { createHash } from 'node:crypto';
-import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
+import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/bpmn/lifecycle/new-instance.ts';
 import { answeredRun } from '../../../../core/engine/runs/lasting-requests.ts';
@@ -12,12 +12,13 @@ import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts'
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem } from '../../../../core/protocol/tags.ts';
-import { EDITION, IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem, UNSET } from '../../../../core/protocol/values/job-options.ts';
+import { EDITION, IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { expectRecord } from '../context/command-rpc.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
+import { jobOptionsOf, unsetOptionsOf } from '../requests/job-options.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { checkedTenant, checkedVariables, durationMs } from '../requests/request-fields.ts';
 import { requestIdRefusal } from '../requests/request-id.ts';
@@ -50,52 +51,6 @@ export function commandIdOf(request: EnqueueJobRequest): string {
   const { requestId } = request;
   if (requestId === '' || businessIdOf(request) === '') return requestId;
   return request.lastingRequest === true ? digestOf(request) + LASTING_PART : `${requestId}\n${partOf(request)}`;
-}
-
-/** Completes the options with their defaults. `jobOptionsProblem` checks them. */
-export function jobOptionsOf(options: WireOptions | undefined, queue = ''): JobOptions {
-  const { initial } = jobOptions;
-  if (options === undefined) return queue === '' ? initial : jobOptions.complete({ queue });
-  const { attempts = initial.attempts, priority, backoffFromMs: from } = options;
-  const to = options.backoffToMs === undefined ? undefined : durationMs(options.backoffToMs);
-  const backoffFromMs = from === undefined ? Math.min(initial.backoffFromMs, to ?? initial.backoffFromMs) : durationMs(from);
-  return jobOptions.complete({
-    attempts,
-    priority,
-    backoffFromMs,
-    backoffToMs: to ?? Math.max(initial.backoffToMs, backoffFromMs),
-    failsWhenExhausted: options.failWhenExhausted === true,
-    keepCompletedMs: keptMs(options.keepCompletedMs),
-    keepFailedMs: keptMs(options.keepFailedMs),
-    edition: options.edition ?? 0,
-    queue,
-  });
-}
-
-/** The bits of {@link UNSET}. */
-export function unsetOptionsOf({ attempts, backoffFromMs, backoffToMs, endIsDefault }: Partial<WireOptions>): number {
-  const backoff = (backoffFromMs ?? backoffToMs) === undefined ? UNSET.backoff : 0;
-  return (attempts === undefined ? UNSET.attempts : 0) + backoff + (endIsDefault === true ? UNSET.end : 0);
-}
-
-/** A negative time must not become -1, which stands for none. */
-function keptMs(given: bigint | undefined): number {
-  return given === undefined ? -1 : durationMs(given < 0n ? given - 1n : given);
-}
-
-/** The opposite of {@link jobOptionsOf}. */
-export function jobOptionsToWire(options: JobOptions): WireOptions {
-  const { attempts, priority, backoffFromMs, backoffToMs, keepCompletedMs, keepFailedMs } = options;
-  return {
-    attempts,
-    priority,
-    backoffFromMs: BigInt(backoffFromMs),
-    backoffToMs: BigInt(backoffToMs),
-    failWhenExhausted: options.failsWhenExhausted,
-    keepCompletedMs: keepCompletedMs < 0 ? undefined : BigInt(keepCompletedMs),
-    keepFailedMs: keepFailedMs < 0 ? undefined : BigInt(keepFailedMs),
-    edition: options.edition || undefined,
-  };
 }
 
 /** `checkInput`: a retry passes one without the limit of bytes, which a stored input may exceed. */

@@ -9,6 +9,7 @@ import type { PositionToken, QuestionOptions } from '../../../downstream/read-mo
 import { startBatch } from '../batch-operations/start-batch.ts';
 import { FailedRuns } from '../commands/failed-runs.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
+import type { ErasureView } from '../context/repairs.ts';
 import { type Requester, submitCommand } from '../context/submit.ts';
 import { CATCH_UP_MS_MAX, NO_HISTORY, scopeOf } from '../dispatch/queries.ts';
 import { operations } from '../operations/operations.ts';
@@ -18,7 +19,6 @@ import { erasureDenial } from './erasure-denial.ts';
 import { findMatches, type Matches, type Wanted } from './find-matches.ts';
 import { findSchedules, type ScheduleName } from './find-schedules.ts';
 import { isRunning } from './history-search.ts';
-import type { ErasureView } from './inspect-erasure.ts';
 import { NearMatches, type NearReport } from './near-matches.ts';
 
 /** Most keys or ids in one sentence. */

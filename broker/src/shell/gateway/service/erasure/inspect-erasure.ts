@@ -1,17 +1,15 @@
 /** Asks the brokers of one cluster how far their histories are with an erasure, and what else has copies. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { InspectErasureResponse } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { READ_MODEL } from '../../../downstream/exporters/exporter-spec.ts';
 import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { BrokerView, ExporterView, GatewayContext } from '../context/gateway-context.ts';
+import type { ErasureView } from '../context/repairs.ts';
 import type { Requester } from '../context/submit.ts';
 import { NO_HISTORY } from '../dispatch/queries.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { latestPosition } from '../routing/latest-position.ts';
 import { seesAllTenants } from './erasure-denial.ts';
-
-export type ErasureView = InspectErasureResponse;
 
 /** The position of an erasure, by the id of its partition. */
 type Awaited = ReadonlyMap<number, number>;

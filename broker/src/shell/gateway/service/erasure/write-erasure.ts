@@ -6,6 +6,7 @@ import { historyDeletion } from '../../../../core/protocol/values/history-deleti
 import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
+import type { ErasureStep } from '../context/repairs.ts';
 import { submitCommand } from '../context/submit.ts';
 import { operations } from '../operations/operations.ts';
 import { positionToken } from '../requests/position-token.ts';
@@ -14,15 +15,6 @@ import { sweepOutput } from './sweep-output.ts';
 
 /** Keys of each kind that are written with one record. */
 const KEYS_PER_RECORD = 1_000;
-
-/** See `EraseHistoryRequest`. */
-export interface ErasureStep {
-  readonly messageKeys: readonly bigint[];
-  readonly actionKeys: readonly bigint[];
-  readonly instanceKeys: readonly bigint[];
-  readonly evaluationKeys: readonly bigint[];
-  readonly rewritesHistory: boolean;
-}
 
 const eraseHistory: CommandRpc<{ readonly partition: number; readonly members: Partial<Value<'HISTORY_DELETION'>> }, PositionToken> = {
   name: 'EraseHistory',

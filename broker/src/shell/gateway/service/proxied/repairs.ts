@@ -8,11 +8,11 @@ import { isObject } from '../../../downstream/read-model/queries/conditions.ts';
 import { type BatchRecord, changeBatchState, isBatchControl, writeBatch } from '../batch-operations/batch-records.ts';
 import { batchScope } from '../batch-operations/start-batch.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
+import type { InstanceRecords } from '../context/repairs.ts';
 import { actorName } from '../context/repairs.ts';
 import type { Requester } from '../context/submit.ts';
 import { changeableInstance } from '../dispatch/queries.ts';
 import { operations } from '../operations/operations.ts';
-import type { InstanceRecords } from '../records/instance-records.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** The proxy has found the items, or the operation that it changes, by a question to which these rules applied. */

@@ -4,7 +4,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobLimitUse, type LimitUse } from '../../../../core/protocol/values/job-limit.ts';
 import { expectRecord } from '../context/command-rpc.ts';
-import type { QueryRpc } from '../dispatch/query-rpc.ts';
+import type { QueryRpc } from '../context/query-rpc.ts';
 import { operations } from '../operations/operations.ts';
 import { refuse } from '../requests/refusal.ts';
 

@@ -2,20 +2,17 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { OBJECT_PREFIX_DIGITS } from '../../../../core/protocol/values/object-reference.ts';
-import type { FindReferencedObjectsRequest, FindReferencedObjectsResponse } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { ANY_OBJECT, RELEASES_KEPT_MS } from '../../../downstream/read-model/object-releases.ts';
 import type { QuestionProblem } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { firstObjectIds, OBJECT_IDS_MAX } from '../../../partition/replica/state/referenced-objects.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
+import type { ObjectPage, ObjectSearch } from '../context/repairs.ts';
 import type { Requester } from '../context/submit.ts';
 import { CATCH_UP_MS_MAX, NO_HISTORY, refusalOfQuery } from '../dispatch/queries.ts';
 import { operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { latestPosition } from '../routing/latest-position.ts';
-
-export type ObjectSearch = FindReferencedObjectsRequest;
-export type ObjectPage = FindReferencedObjectsResponse;
 
 /** Refuses a caller who may not read everything. */
 export function partialViewDenial({ caller }: Requester): Refusal | undefined {

@@ -11,6 +11,7 @@ import type { Partition } from '../../../partition/replica/partition.ts';
 import { beginsLog, FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
 import { ignoreSilence, SilentLeader } from '../../../partition/replica/silent-leader.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
+import type { FollowCall } from '../context/repairs.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { isNamed } from '../routing/router.ts';
 import { scatter } from '../routing/scatter.ts';
@@ -20,21 +21,6 @@ import { type FollowTargets, followTargets } from './follow-targets.ts';
 /** Default and largest number of records in one message. */
 const BATCH_DEFAULT = 256;
 const BATCH_MAX = 4096;
-
-/** A reader of the log. */
-export interface FollowCall {
-  readonly request: FollowRequest;
-  /** Aborts when the reader has gone. */
-  readonly signal: AbortSignal;
-  /** Begins the messages of one partition. `progress` returns a message without records, which can be sent at any time. */
-  openOutput(progress: () => FollowResponse): FollowOutput;
-}
-
-export interface FollowOutput {
-  /** Resolves when the reader has room for more, or when `stopped` aborts. */
-  send(response: FollowResponse, stopped: AbortSignal): Promise<void>;
-  close(): void;
-}
 
 const recordTypes = {
   COMMAND: RecordType.RECORD_TYPE_COMMAND,

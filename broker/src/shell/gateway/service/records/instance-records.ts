@@ -12,6 +12,7 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { beginsLog } from '../../../partition/replica/raft/raft-entries.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
+import type { InstanceRecords } from '../context/repairs.ts';
 import type { Refusal } from '../requests/refusal.ts';
 import { committedRecords } from './committed-records.ts';
 
@@ -47,17 +48,6 @@ function showsBeginning(record: AnyRecord, instance: number, firstPosition: numb
   if (record.valueType === 'INSTANCE_MOVE') return record.intent === 'ARRIVED' && record.value.instanceKeys.includes(instance);
   // The first variables are written with the command that activates the process.
   return record.intent === 'ELEMENT_ACTIVATING' && record.key === instance && record.sourcePosition >= firstPosition;
-}
-
-/** A cluster of an earlier release sends its proxy neither of the two causes. */
-export interface InstanceRecords {
-  readonly isComplete: boolean;
-  /** The log no longer has the first records. */
-  readonly lacksBeginning?: boolean;
-  /** A limit was reached. */
-  readonly hasMore?: boolean;
-  /** JSON texts, the oldest first. */
-  readonly records: readonly string[];
 }
 
 export async function recordsOfInstance(

@@ -79,3 +79,5 @@ export function recordOrRefusal(answer: Answer): AnyRecord | Refusal {
 export function isDenial({ code }: Refusal): boolean {
   return code === status.PERMISSION_DENIED || code === status.UNAUTHENTICATED;
 }
+
+export const BAD_TOKEN = refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');

@@ -3,7 +3,6 @@
 import { counterOfKey, NO_KEY, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type Status, status } from '../../../../core/protocol/status.ts';
-import type { ServiceContext } from '../context/gateway-context.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import { checkDocument } from './variables-json.ts';
 
@@ -33,11 +32,7 @@ export function isTenantId(text: string): boolean {
 }
 
 /** Returns the tenant that a request names, or a refusal. An empty id stands for the default tenant. */
-export function checkedTenant(
-  command: string,
-  tenantId: string,
-  { isMultiTenant }: Pick<ServiceContext, 'isMultiTenant'>,
-): string | Refusal {
+export function checkedTenant(command: string, tenantId: string, { isMultiTenant }: { readonly isMultiTenant: boolean }): string | Refusal {
   if (tenantId === '' || tenantId === DEFAULT_TENANT) return DEFAULT_TENANT;
   if (!isMultiTenant) return refusedTenant(command, tenantId, 'multi-tenancy is disabled');
   if (isTenantId(tenantId)) return tenantId;

@@ -3,7 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, Page, Search } from '../../../downstream/read-model/queries.ts';
-import { type Refusal, refuse } from '../requests/refusal.ts';
+import { BAD_TOKEN, type Refusal, refuse } from '../requests/refusal.ts';
 import { hasArrivals, type PlacedRuns, pageOfArrived, placedAsFound, searchInFormerPlaces, upTo } from './arrived-runs.ts';
 import type { RunHistory } from './run-history.ts';
 
@@ -19,8 +19,6 @@ const OF_ARRIVED = 'arrived:';
 const KEYS_OF_LIST = '= ';
 /** Of the runs that have moved during a list, so many are checked for one that it has missed. */
 const ARRIVALS_CHECKED_MAX = 10_000;
-export const BAD_TOKEN = refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');
-
 type Run = Item<'runs'>;
 
 export interface RunPage {

@@ -3,7 +3,7 @@ import { type ListSchedulesRequest, type ListSchedulesResponse, SchedulesService
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { scheduleList } from '../../../../core/protocol/values/schedule.ts';
 import { expectRecord } from '../context/command-rpc.ts';
-import type { QueryRpc } from '../dispatch/query-rpc.ts';
+import type { QueryRpc } from '../context/query-rpc.ts';
 import { tokenAfter } from '../operations/merge-pages.ts';
 import { operations } from '../operations/operations.ts';
 import { checkedTenant } from '../requests/request-fields.ts';

@@ -18,7 +18,7 @@ import {
   type ScheduleSettings,
   type ScheduleView,
 } from '../../../../core/protocol/values/schedule.ts';
-import { jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
+import { jobOptionsOf, jobOptionsToWire } from '../requests/job-options.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { checkedVariables, durationMs } from '../requests/request-fields.ts';
 
