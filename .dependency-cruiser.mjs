@@ -1,6 +1,6 @@
 /**
  * Says which folder may import which, as docs/internals/architecture.md shows it. Tests may import anything.
- * tools/scripts/check-borders.mjs runs these rules.
+ * tools/check/borders.mjs runs these rules.
  */
 
 const core = '^broker/src/core/';

@@ -4,7 +4,7 @@
  */
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { TIERS, type Tier, testFiles } from './test/support/tiers.ts';
-import { sharedProcessOptions, simulatorOptions } from './tools/scripts/node-options.mjs';
+import { sharedProcessOptions, simulatorOptions } from './tools/tests/node-options.mjs';
 
 const FILE_CPU = 'test/support/file-cpu.ts';
 

@@ -1,4 +1,4 @@
-# How tools/scripts/generate-contract.mjs writes TypeScript for Node, which is not committed. Local plugin, no network.
+# How tools/build/generate-contract.mjs writes TypeScript for Node, which is not committed. Local plugin, no network.
 version: v2
 clean: true
 plugins:

@@ -8,7 +8,7 @@ import { compileCacheFolder } from './shell/platform/compile-cache.ts';
 type Program = typeof import('./cli/program.ts');
 
 /**
- * Loads the modules from a few files if `tools/scripts/bundle-start.mjs` has made them from the last compilation. That
+ * Loads the modules from a few files if `tools/build/bundle-start.mjs` has made them from the last compilation. That
  * halves the time of a start.
  */
 function load(): Promise<Program> {

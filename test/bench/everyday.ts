@@ -12,7 +12,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { QUEUE_PEERS } from '../../tools/scripts/bench-everyday.mjs';
+import type { QUEUE_PEERS } from '../../tools/bench/everyday.mjs';
 import { eventually, runProgram } from '../features/exporters/target.ts';
 import { machineMicros } from '../support/process-usage.ts';
 import { lifeLoads } from './everyday/lives.ts';

@@ -11,7 +11,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { median } from '../../tools/scripts/bench-pairs.mjs';
+import { median } from '../../tools/bench/pairs.mjs';
 import { startBrokerProcess } from '../support/broker-process.ts';
 import { machineMicros } from '../support/process-usage.ts';
 import { printFigures } from './load/bench-broker.ts';

@@ -1,7 +1,7 @@
 /** Tests how `npm run bench` compares figures, and which it refuses. */
 import { describe, expect, it } from 'vitest';
-import { quietFigures } from '../../tools/scripts/bench-figures.mjs';
-import { comparedLines, comparePairs, median } from '../../tools/scripts/bench-pairs.mjs';
+import { quietFigures } from '../../tools/bench/figures.mjs';
+import { comparedLines, comparePairs, median } from '../../tools/bench/pairs.mjs';
 
 const line = (protocol: string, inFlight: number, micros: number): object => ({ protocol, inFlight, micros });
 

@@ -1,9 +1,9 @@
 /** Tests the page that `npm run bench suite` writes. `REWRITE=1` writes it anew from the stored results. */
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { filesOf, readResults, writePage } from '../../tools/scripts/bench-page.mjs';
-import { runs, subjects } from '../../tools/scripts/bench-runs.mjs';
-import { measuredOf } from '../../tools/scripts/bench-suite.mjs';
+import { filesOf, readResults, writePage } from '../../tools/bench/page.mjs';
+import { runs, subjects } from '../../tools/bench/runs.mjs';
+import { measuredOf } from '../../tools/bench/suite.mjs';
 
 const about = { date: '2026-01-01', commit: 'abcdef0', machine: 'a machine', pairs: 5, isNoiseAccepted: false };
 const ratios = (...all: number[]): object => ({ values: all.map((one) => one * 400), bases: all.map(() => 400), ratios: all });

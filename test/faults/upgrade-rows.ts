@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
-import { buildCommit, commitId, programIn } from '../../tools/scripts/built-commit.mjs';
+import { buildCommit, commitId, programIn } from '../../tools/build/built-commit.mjs';
 import { until } from '../features/cluster/until.ts';
 import { releases } from '../releases/releases.ts';
 import type { TestCluster } from './cluster.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
-import { buildCommit, commitId, programIn } from '../../tools/scripts/built-commit.mjs';
+import { buildCommit, commitId, programIn } from '../../tools/build/built-commit.mjs';
 import { startBrokerProcess } from '../support/broker-process.ts';
 import { recordCluster } from './cluster/record.ts';
 import { packFixture, type Waiting } from './fixture.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { buildOnce, programIn } from '../../tools/scripts/built-commit.mjs';
+import { buildOnce, programIn } from '../../tools/build/built-commit.mjs';
 
 function newPlace(): string {
   const cache = mkdtempSync(join(tmpdir(), 'millrace-builds-'));
@@ -31,7 +31,7 @@ test('a build that was killed after it wrote the program is done again, and leav
   const folder = newPlace();
   const program = `
     import { mkdirSync, writeFileSync } from 'node:fs';
-    import { buildOnce, programIn } from '${new URL('../../tools/scripts/built-commit.mjs', import.meta.url).href}';
+    import { buildOnce, programIn } from '${new URL('../../tools/build/built-commit.mjs', import.meta.url).href}';
     await buildOnce(process.argv[1], async (draft) => {
       mkdirSync(draft + '/broker/dist', { recursive: true });
       writeFileSync(programIn(draft), 'half');

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { withLock } from '../../tools/scripts/file-lock.mjs';
-import { inWords, root, run } from '../../tools/scripts/run.mjs';
+import { withLock } from '../../tools/support/file-lock.mjs';
+import { inWords, root, run } from '../../tools/support/run.mjs';
 import { RUN_MS_MAX, runWithTools } from '../conformance/languages/tool-chain.ts';
 import { releases } from './releases.ts';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { compareApi } from '../../tools/scripts/accepted-api.mjs';
+import { compareApi } from '../../tools/check/accepted-api.mjs';
 
 const PLACED = 'export declare function placed(): void;';
 const ADDED = 'export declare function added(): void;';

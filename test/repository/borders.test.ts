@@ -192,7 +192,7 @@ describe('the import borders', () => {
     symlinkSync(join(top, 'node_modules'), join(empty, 'node_modules'));
     for (const name of ['proto', 'broker', 'clients/typescript', 'workers', 'packages/agent'])
       mkdirSync(join(empty, name, 'src'), { recursive: true });
-    const { status, stdout } = spawnSync(process.execPath, ['tools/scripts/check-borders.mjs'], { cwd: empty, encoding: 'utf8' });
+    const { status, stdout } = spawnSync(process.execPath, ['tools/check/borders.mjs'], { cwd: empty, encoding: 'utf8' });
     rmSync(empty, { recursive: true, force: true });
     expect(stdout).toContain('Expected source files to check, but found none.');
     expect(status).toBe(1);

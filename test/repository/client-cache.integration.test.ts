@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, write
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { ClientChecks } from '../../tools/scripts/client-checks.mjs';
+import { ClientChecks } from '../../tools/clients/client-checks.mjs';
 import { top } from './source-file.ts';
 
 let cache: string;

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ClientChecks } from '../../tools/scripts/client-checks.mjs';
+import { ClientChecks } from '../../tools/clients/client-checks.mjs';
 
 /** Makes a repository with the language `toy`, whose file old.py is not linted. */
 function repositoryWith(script: string): { top: string; cache: string } {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { bytesMaxOf, minifiedBytes } from '../../tools/scripts/code-size.mjs';
+import { bytesMaxOf, minifiedBytes } from '../../tools/check/code-size.mjs';
 
 const DEPENDENCY_BYTES = 5_000;
 

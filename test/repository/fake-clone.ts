@@ -82,7 +82,7 @@ const files: Readonly<Record<string, string>> = {
   'vitest/package.json': JSON.stringify({ name: 'vitest', version: '1.0.0' }),
   'vitest/vitest.mjs': runner,
   'examples/start.mjs': example,
-  'tools/scripts/shipped-files.mjs': 'export const ship = () => true;',
+  'tools/build/shipped-files.mjs': 'export const ship = () => true;',
 };
 
 function packageName(folder: string): string {

@@ -25,6 +25,6 @@ test('every option has its row, in the order of the help, with its default and i
   expect(rows).toEqual(expected);
 });
 
-test('the pictures of the guide are the drawn ones: `node tools/scripts/pictures.mjs` writes them', () => {
-  execFileSync(process.execPath, ['tools/scripts/pictures.mjs', '--check'], { cwd: top, stdio: 'pipe' });
+test('the pictures of the guide are the drawn ones: `node tools/docs/pictures.mjs` writes them', () => {
+  execFileSync(process.execPath, ['tools/docs/pictures.mjs', '--check'], { cwd: top, stdio: 'pipe' });
 });

@@ -1,6 +1,6 @@
 /** The check of the packages names files that users do not need. */
 import { expect, it } from 'vitest';
-import { strayFileProblems } from '../../tools/scripts/packed-kinds.mjs';
+import { strayFileProblems } from '../../tools/check/packed-kinds.mjs';
 
 it.each([
   ['broker', 'dist/core/.tsbuildinfo'],

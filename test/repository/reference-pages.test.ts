@@ -9,7 +9,7 @@ import { between, file, serviceTask } from '../../broker/src/core/model/testing/
 import { startInProcessBroker } from '../../broker/src/in-process.ts';
 import { apis } from '../../broker/src/shell/api/rest/api.ts';
 import { unsupportedOperations } from '../../broker/src/shell/api/rest/unsupported-operations.ts';
-import { code, table } from '../../tools/reference/markdown.ts';
+import { code, table } from '../../tools/docs/markdown.ts';
 
 const GENERATED = '<!-- Generated: npx vitest run test/repository/reference-pages.test.ts -u -->';
 

@@ -1,7 +1,7 @@
 /** The links of published packages. `npm run try-release` builds and installs the packages. */
 import { expect, it } from 'vitest';
-import { repositoryAt, withAbsoluteLinks } from '../../tools/scripts/release/metadata.mjs';
-import { version } from '../../tools/scripts/release/version.mjs';
+import { repositoryAt, withAbsoluteLinks } from '../../tools/release/metadata.mjs';
+import { version } from '../../tools/release/version.mjs';
 
 const repository = repositoryAt('https://git.example/owner/millrace.git');
 

@@ -17,7 +17,7 @@ beforeAll(() => {
 
 afterAll(() => clone.close());
 
-const startOnce = ['tools/scripts/start.mjs', '--once', '--port', '0'];
+const startOnce = ['tools/commands/start.mjs', '--once', '--port', '0'];
 
 describe('the set-up', () => {
   it('does everything on a fresh clone, and hands the flags on', async () => {
@@ -111,7 +111,7 @@ describe('the set-up', () => {
   });
 
   it('says which Node it wants', async () => {
-    const { problemWithNode } = (await import(`${top}/tools/scripts/check-node.mjs`)) as { problemWithNode: (version: string) => string };
+    const { problemWithNode } = (await import(`${top}/tools/build/check-node.mjs`)) as { problemWithNode: (version: string) => string };
     expect(problemWithNode('18.20.4')).toBe(
       'Expected Node 26 or newer, but this is Node 18.20.4. Install a current one from https://nodejs.org and run the command again.',
     );
@@ -123,7 +123,7 @@ describe('the set-up', () => {
 describe('npm start', () => {
   it('hands a signal on once, however often it arrives at the same time, and ends as the program ends', async () => {
     let isTold = false;
-    const { code } = await clone.run(['tools/scripts/start.mjs'], {
+    const { code } = await clone.run(['tools/commands/start.mjs'], {
       onOutput: (output, kill) => {
         if (isTold || !output.includes('example')) return;
         isTold = true;
@@ -136,7 +136,7 @@ describe('npm start', () => {
 
   it('hands a second signal on', async () => {
     let isTold = false;
-    const { code } = await clone.run(['tools/scripts/start.mjs'], {
+    const { code } = await clone.run(['tools/commands/start.mjs'], {
       onOutput: (output, kill) => {
         if (isTold || !output.includes('example')) return;
         isTold = true;
@@ -148,7 +148,7 @@ describe('npm start', () => {
   });
 
   it('says what is missing', async () => {
-    const { code, output } = await clone.run(['tools/scripts/start.mjs', '--no-example']);
+    const { code, output } = await clone.run(['tools/commands/start.mjs', '--no-example']);
     expect(output).toBe('Expected to start broker/dist/main.js, but it is not there.\n');
     expect(code).toBe(1);
   });
@@ -163,14 +163,14 @@ describe('npm test', () => {
     ['a runner that fails without a failed test', { passed: 7, failed: 0, skipped: 0 }, '1', '7 passed, 1 failed', 1],
     ['nothing run', { passed: 0, failed: 0, skipped: 0 }, '0', '0 passed, 1 failed', 1],
   ])('ends with its line: %s', async (_, counts, runnerCode, line, code) => {
-    const ending = await clone.run(['tools/scripts/test.mjs', 'some/path'], { env: { COUNTS: JSON.stringify(counts), CODE: runnerCode } });
+    const ending = await clone.run(['tools/tests/main.mjs', 'some/path'], { env: { COUNTS: JSON.stringify(counts), CODE: runnerCode } });
     expect(ending.output).toContain('the runner was asked for some/path');
     expect(lastLine(ending.output)).toBe(line);
     expect(ending.code).toBe(code);
   });
 
   it('fails when the runner dies without figures', async () => {
-    const ending = await clone.run(['tools/scripts/test.mjs'], { env: { CODE: '0' } });
+    const ending = await clone.run(['tools/tests/main.mjs'], { env: { CODE: '0' } });
     expect(lastLine(ending.output)).toBe('0 passed, 1 failed');
     expect(ending.code).toBe(1);
   });

@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { callsReference } from '../../tools/reference/calls.ts';
-import { commandsReference } from '../../tools/reference/commands.ts';
-import { version as packageVersion } from '../../tools/scripts/release/version.mjs';
-import { publicPackages } from '../../tools/scripts/shipped-files.mjs';
+import { callsReference } from '../../tools/docs/calls.ts';
+import { commandsReference } from '../../tools/docs/commands.ts';
+import { version as packageVersion } from '../../tools/release/version.mjs';
+import { publicPackages } from '../../tools/build/shipped-files.mjs';
 import { findDeadAnchors, sidebarOf, withGenerated, withLanguageTabs } from '../../tools/site/pages.ts';
 import typedoc from '../../typedoc.config.mjs';
 import { top } from './source-file.ts';
@@ -114,6 +114,6 @@ test('links to missing headings are found', () => {
 });
 
 test('the nightly workflow runs every part', () => {
-  const parts = [...read('tools/scripts/nightly.mjs').matchAll(/^ {2}'?([a-z-]+)'?: \[/gm)].map(([, name]) => name);
+  const parts = [...read('tools/tests/nightly.mjs').matchAll(/^ {2}'?([a-z-]+)'?: \[/gm)].map(([, name]) => name);
   expect(read('.github/workflows/nightly.yml')).toContain(`part: [${parts.join(', ')}]`);
 });

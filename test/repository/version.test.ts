@@ -1,7 +1,7 @@
 /** All packages of all languages have one version. */
 
 import { expect, it } from 'vitest';
-import { changesFor, version } from '../../tools/scripts/release/version.mjs';
+import { changesFor, version } from '../../tools/release/version.mjs';
 
 it('every file names the version of the top package.json', () => {
   expect([...changesFor(version).keys()], 'run: npm run set-version').toEqual([]);

@@ -1,4 +1,4 @@
-/** Runs before each test file, and notes its CPU time with that of its child processes for tools/scripts/count-tests.mjs. Linux only. */
+/** Runs before each test file, and notes its CPU time with that of its child processes for tools/tests/count-tests.mjs. Linux only. */
 import { existsSync } from 'node:fs';
 import { afterAll } from 'vitest';
 import { cpuMicros } from './process-usage.ts';

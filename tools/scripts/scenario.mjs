@@ -1,8 +1,8 @@
 /** `npm run scenario FILE ...` runs scenario files of the engine. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { root, run } from './run.mjs';
-import { setUp } from './set-up.mjs';
+import { root, run } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
 
 const runner = 'test/scenarios/main.ts';
 const files = process.argv.slice(2);

@@ -3,9 +3,9 @@
  * test/simulation/README.md.
  */
 
-import { simulatorOptions } from './node-options.mjs';
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
+import { simulatorOptions } from '../tests/node-options.mjs';
+import { run } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
 
 await setUp();
 const command = ['node', '--enable-source-maps', ...simulatorOptions, 'test/simulation/main.ts', ...process.argv.slice(2)];

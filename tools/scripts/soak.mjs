@@ -2,8 +2,8 @@
  * `npm run soak [flags]` runs test/faults/soak/worker.ts against the compiled packages, for twenty minutes
  * by default.
  */
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
+import { run } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
 
 await setUp();
 const command = ['node', '--enable-source-maps', 'test/faults/soak/worker.ts', ...process.argv.slice(2)];

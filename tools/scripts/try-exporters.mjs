@@ -2,8 +2,8 @@
  * `npm run try-exporters [-- NAME ...]` exports records to real servers while the broker is killed;
  * see test/features/exporters/try.ts.
  */
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
+import { run } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
 
 await setUp();
 const command = ['node', '--enable-source-maps', 'test/features/exporters/try.ts', ...process.argv.slice(2)];

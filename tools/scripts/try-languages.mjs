@@ -2,8 +2,8 @@
  * `npm run try-languages` runs one process whose steps are served by programs in five languages; see
  * test/conformance/languages/try.ts.
  */
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
+import { run } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
 
 await setUp();
 const command = ['node', '--enable-source-maps', 'test/conformance/languages/try.ts'];

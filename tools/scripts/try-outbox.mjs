@@ -2,8 +2,8 @@
  * `npm run try-outbox` uses the outbox through real ORMs and drivers;
  * see test/features/outbox/libraries/try.ts.
  */
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
+import { run } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
 
 await setUp();
 const command = ['node', '--enable-source-maps', 'test/features/outbox/libraries/try.ts'];

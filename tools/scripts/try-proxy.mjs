@@ -2,8 +2,8 @@
  * `npm run try-proxy [-- LANGUAGE ...]` runs the conformance scenarios of our SDKs through a proxy;
  * see test/conformance/through-proxy/try.ts.
  */
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
+import { run } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
 
 await setUp();
 const command = ['node', '--enable-source-maps', 'test/conformance/through-proxy/try.ts', ...process.argv.slice(2)];

@@ -1,6 +1,6 @@
 /** Tests the table of the benchmark `everyday`, and that it notices wrong jobs. */
 import { expect, test } from 'vitest';
-import { compareEveryday, everydayTables } from '../../../tools/scripts/bench-everyday.mjs';
+import { compareEveryday, everydayTables } from '../../../tools/bench/everyday.mjs';
 import { drain, fill, large, small, wide } from './backlog.ts';
 import { live } from './lives.ts';
 import type { Lives, Payload, Queue } from './queues.ts';

@@ -1,6 +1,6 @@
 /** The loads of the benchmark `everyday`. They are the same for each product. */
 import { setTimeout as wait } from 'node:timers/promises';
-import { median } from '../../../tools/scripts/bench-pairs.mjs';
+import { median } from '../../../tools/bench/pairs.mjs';
 import { OpenInstances } from '../end-to-end/open-instances.ts';
 import { END_TO_END_DEFAULTS, orderOf } from '../end-to-end/shapes.ts';
 import { ClosedLoop } from '../load/closed-loop.ts';

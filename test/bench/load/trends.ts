@@ -1,5 +1,5 @@
 /** Tells whether figures grow during a long run. */
-import { median } from '../../../tools/scripts/bench-pairs.mjs';
+import { median } from '../../../tools/bench/pairs.mjs';
 
 /** A figure is flat up to this ratio of the last quarter to the second. One that grows in proportion to the time has 2.3. */
 const GROWTH_MAX = 1.15;

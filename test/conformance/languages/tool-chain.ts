@@ -1,8 +1,8 @@
 /** Runs programs with the tools and caches of `npm run test:clients`. */
 import { join } from 'node:path';
-import { ClientChecks } from '../../../tools/scripts/client-checks.mjs';
-import { withLock } from '../../../tools/scripts/file-lock.mjs';
-import { root, run } from '../../../tools/scripts/run.mjs';
+import { ClientChecks } from '../../../tools/clients/client-checks.mjs';
+import { withLock } from '../../../tools/support/file-lock.mjs';
+import { root, run } from '../../../tools/support/run.mjs';
 
 /** For one program, with its compiler. */
 export const RUN_MS_MAX = 30 * 60_000;

@@ -18,7 +18,7 @@ afterAll(async () => {
 
 /** Starts without the example. Resolves with what was said until the broker was ready, or with the exit code. */
 async function start(...flags: readonly string[]): Promise<{ readonly output: string; readonly code: number | null | undefined }> {
-  const child = spawn(process.execPath, ['tools/scripts/start.mjs', '--no-example', ...flags], {
+  const child = spawn(process.execPath, ['tools/commands/start.mjs', '--no-example', ...flags], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
   });

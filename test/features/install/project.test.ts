@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { version } from '../../../tools/scripts/release/version.mjs';
+import { version } from '../../../tools/release/version.mjs';
 import { top } from '../../repository/source-file.ts';
 
 const program = join(top, 'broker', 'bin', 'millrace.js');

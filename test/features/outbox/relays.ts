@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { createClient } from '@millrace/client';
 import { type Queryable, relayOutbox } from '@millrace/outbox';
-import { root } from '../../../tools/scripts/run.mjs';
+import { root } from '../../../tools/support/run.mjs';
 import { runWithTools } from '../../conformance/languages/tool-chain.ts';
 import { stopProgram } from '../exporters/target.ts';
 

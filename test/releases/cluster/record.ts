@@ -2,7 +2,7 @@
 import { globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
-import { programIn } from '../../../tools/scripts/built-commit.mjs';
+import { programIn } from '../../../tools/build/built-commit.mjs';
 import { asProcesses } from '../../features/cluster/as-processes.ts';
 import { type ClusterSettings, startCluster } from '../../features/cluster/cluster.ts';
 import { until } from '../../features/cluster/until.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { programIn } from '../../../tools/scripts/built-commit.mjs';
+import { programIn } from '../../../tools/build/built-commit.mjs';
 import { until } from '../../features/cluster/until.ts';
 import { packFixture } from '../fixture.ts';
 import {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type * as BrokerPackage from '@millrace/broker';
-import { programIn } from '../../../tools/scripts/built-commit.mjs';
+import { programIn } from '../../../tools/build/built-commit.mjs';
 import { startBrokerProcess } from '../../support/broker-process.ts';
 import { packFixture } from '../fixture.ts';
 import { sdkIn, VALUES } from '../jobs/application.ts';

@@ -46,7 +46,7 @@ test.each([
   expect(['test:page', 'test:recipes', 'test:clients'].filter((gate) => !gates.has(gate))).toEqual(expected);
 });
 
-test.each(['package-lock.json', 'workers/tsconfig.json', 'proto/gateway/gateway.proto', 'tools/scripts/run.mjs', 'test/support/tiers.ts'])(
+test.each(['package-lock.json', 'workers/tsconfig.json', 'proto/gateway/gateway.proto', 'tools/support/run.mjs', 'test/support/tiers.ts'])(
   'a change of %s runs everything',
   (path) => expect(narrowedGates([path], graph, tests).size).toBe(0),
 );

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
-import { code, table } from '../../../tools/reference/markdown.ts';
+import { code, table } from '../../../tools/docs/markdown.ts';
 import {
   CELLS,
   callsFor,

@@ -20,7 +20,7 @@ const files = new Set(['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY
 const rendered = new Map<string, string>();
 
 const GENERATED_BYTES_MAX = 16 * 1024 * 1024;
-const generator = ['tools/reference/print.ts'];
+const generator = ['tools/docs/print.ts'];
 const generated: Record<string, string> = JSON.parse(
   execFileSync(process.execPath, generator, { cwd: root, encoding: 'utf8', maxBuffer: GENERATED_BYTES_MAX }),
 );

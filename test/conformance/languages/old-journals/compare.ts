@@ -1,7 +1,7 @@
 /** Compares how an SDK ends runs with old journals with how the step machine of the release that wrote them does. */
 import { cpSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { programIn } from '../../../../tools/scripts/built-commit.mjs';
+import { programIn } from '../../../../tools/build/built-commit.mjs';
 import { packFixture, unpackFixture } from '../../../releases/fixture.ts';
 import { sdkIn } from '../../../releases/jobs/application.ts';
 import { Stage } from '../steps/stage.ts';

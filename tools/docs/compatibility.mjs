@@ -1,0 +1,9 @@
+/** `node tools/docs/compatibility.mjs` writes docs/compatibility.md from the tables of the broker. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../support/run.mjs';
+import { setUp } from '../build/set-up.mjs';
+
+await setUp();
+const { compatibilityPage } = await import('../../test/repository/compatibility/page.ts');
+writeFileSync(join(root, 'docs', 'compatibility.md'), compatibilityPage());

@@ -1,9 +1,0 @@
-/** `node tools/scripts/compatibility.mjs` writes docs/compatibility.md from the tables of the broker. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { root } from './run.mjs';
-import { setUp } from './set-up.mjs';
-
-await setUp();
-const { compatibilityPage } = await import('../../test/repository/compatibility/page.ts');
-writeFileSync(join(root, 'docs', 'compatibility.md'), compatibilityPage());
