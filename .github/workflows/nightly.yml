@@ -28,7 +28,7 @@ jobs:
       - if: matrix.part == 'ruby'
         run: sudo gem install --no-document grpc grpc-tools
       - run: npm run build
-      - run: npm run test:nightly -- ${{ matrix.part }}
+      - run: npm test -- nightly ${{ matrix.part }}
         env:
           DOCS_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
       - if: matrix.part == 'docs'

@@ -30,8 +30,8 @@ jobs:
       - name: Compare the tag with the version
         run: |
           expected="v$(jq -r .version package.json)"
-          [ "$GITHUB_REF_NAME" = "$expected" ] || { echo "::error::Expected the tag $expected. Run npm run set-version first."; exit 1; }
-      - run: npm run try-release
+          [ "$GITHUB_REF_NAME" = "$expected" ] || { echo "::error::Expected the tag $expected. Run npm run release -- set-version first."; exit 1; }
+      - run: npm run try -- release
         env:
           DOCS_BASE: ${{ vars.DOCS_BASE }}
       - run: docker build -t millrace . && docker run --rm millrace --version
@@ -61,7 +61,7 @@ jobs:
         with:
           node-version: '26' # Trusted publishing needs npm 11.5.1 or later.
       - run: npm run build
-      - run: npm run release
+      - run: npm run release -- publish
 
   python:
     needs: npm

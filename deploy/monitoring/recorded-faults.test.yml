@@ -1,4 +1,4 @@
-# Written by `npm run record-alerts`: metrics of real brokers before, during and after each fault. Do not edit.
+# Written by `npm run generate -- alerts`: metrics of real brokers before, during and after each fault. Do not edit.
 
 rule_files:
   - alerts.yml

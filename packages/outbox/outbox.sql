@@ -1,4 +1,4 @@
--- The statements of the outbox, for all languages. `npm run generate:clients -- --calls-only` writes their copies.
+-- The statements of the outbox, for all languages. `npm run generate -- clients --calls-only` writes their copies.
 --
 -- A word in braces is filled in by the caller. Parameters are texts, which pass through every driver and mode of PgBouncer. Drivers
 -- rewrite them, so each is used once and in order, and no statement has a percent sign or a question mark.

@@ -135,7 +135,9 @@ async function folderWith(instances: number): Promise<string> {
 }
 
 async function startAndKill(dataDir: string, instances: number) {
-  const { startBrokerProcess } = await ofBuild<typeof import('../support/broker-process.ts')>('test/support/broker-process.ts');
+  // Builds up to 4080aca02 have the file directly in test/.
+  const folder = existsSync(join(flags.build, 'test/broker-process.ts')) ? 'test' : 'test/support';
+  const { startBrokerProcess } = await ofBuild<typeof import('../support/broker-process.ts')>(`${folder}/broker-process.ts`);
   const nodeFlags = ['--import', loopStops, ...flags['node-flags'].split(' ').filter(Boolean)];
   const before = { atMs: performance.now(), machine: machineMicros(), own: process.cpuUsage() };
   const broker = await startBrokerProcess(dataDir, flags['broker-flags'].split(' ').filter(Boolean), nodeFlags);

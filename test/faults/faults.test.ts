@@ -1,4 +1,4 @@
-/** Some faults of real clusters, once each. `npm run faults` causes all of them. */
+/** Some faults of real clusters, once each. `npm test -- faults` causes all of them. */
 import { expect, it } from 'vitest';
 import { runRow } from './row.ts';
 import { allRows } from './rows.ts';

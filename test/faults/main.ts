@@ -1,5 +1,5 @@
 /**
- * `npm run faults [-- --row N --rounds N --from COMMIT]` causes faults in clusters of real brokers, and prints a table
+ * `npm test -- faults [--row N --rounds N --from COMMIT]` causes faults in clusters of real brokers, and prints a table
  * of what was seen. The exit code is 1 if something was lost, doubled or did not go on. See README.md.
  */
 

@@ -1,5 +1,5 @@
 /**
- * `npm run add-release -- COMMIT [--built FOLDER]` builds a commit, lets it write a data folder, accepts what it stores
+ * `npm run release -- add COMMIT [--built FOLDER]` builds a commit, lets it write a data folder, accepts what it stores
  * and sends, and lists it as the last release. See README.md.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ import { FLAGS } from './stories.ts';
 import { beginStories, deployModels } from './story-runs.ts';
 
 const { values: flags, positionals } = parseArgs({ options: { built: { type: 'string' } }, allowPositionals: true });
-const commit = commitId(positionals[0] ?? '') ?? refuse('Expected a commit of this repository: npm run add-release -- COMMIT');
+const commit = commitId(positionals[0] ?? '') ?? refuse('Expected a commit of this repository: npm run release -- add COMMIT');
 if (releases.some((listed) => listed.commit === commit)) refuse(`${commit} is listed already`);
 const folder = flags.built === undefined ? await buildCommit(commit) : resolve(flags.built);
 const declarations = await declarationsIn(folder, 'dist');

@@ -1,4 +1,4 @@
-/** `npm run test:releases [-- LANGUAGE ...]` runs the templates and examples of the last release against this build. See README.md. */
+/** `npm test -- releases [LANGUAGE ...]` runs the templates and examples of the last release against this build. See README.md. */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -175,7 +175,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('the import borders', () => {
-  it('let an innocent house pass, and name every fault of a guilty one', () => {
+  it('let an innocent repository pass, and name every fault of a guilty one', () => {
     expect(judge()).toEqual([]);
     for (const [, path, target] of faults) put(path, `export * from '${target}';\nexport type * from '${target}';\n`);
     for (const [, path, target] of [...layerFaults, ...orderFaults]) put(path, `export type * from '${target}';\n`);
@@ -187,7 +187,7 @@ describe('the import borders', () => {
 
   it('fail when the gate sees no file', () => {
     const empty = mkdtempSync(join(tmpdir(), 'millrace-borders-'));
-    for (const name of ['tools/scripts', '.dependency-cruiser.mjs', 'tsconfig.base.json'])
+    for (const name of ['tools/build', 'tools/check', 'tools/support', '.dependency-cruiser.mjs', 'tsconfig.base.json'])
       cpSync(join(top, name), join(empty, name), { recursive: true });
     symlinkSync(join(top, 'node_modules'), join(empty, 'node_modules'));
     for (const name of ['proto', 'broker', 'clients/typescript', 'workers', 'packages/agent'])

@@ -15,7 +15,6 @@ type Files = Readonly<Record<string, string>>;
 
 /** What `findUnkeptNames` compares pages with: one name of each kind. */
 const kept: Files = {
-  'package.json': '{ "scripts": { "soak": "x", "bench": "x" } }',
   'test/bench/open.ts': '',
   'broker/src/cli/program.ts': "program.command('broker').option('--json')",
   'broker/src/app/config/options/process.ts': "flag: 'data-dir',",
@@ -77,7 +76,6 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
     { 'a.md': '| A |\n|---|\n| 1 |\n\n```\n| 2 |\n```\n' },
   ],
   ['a leftover', findLeftovers, { 'a.ts': `// ${'TO'}DO later` }, { 'a.ts': '// Done.' }],
-  ['a script that is not there', findUnkeptNames, told('`npm run soap`'), told('`npm run soak`')],
   ['a bench that is not there', findUnkeptNames, told('`npm run bench shut`'), told('`npm run bench open`, `npm run bench NAME`')],
   ['a command that is not there', findUnkeptNames, told('`npx millrace stop`'), told('`npx millrace broker`, `millrace help`')],
   ['a flag that is not there', findUnkeptNames, told('with `--data-folder`'), told('with `--data-dir` and `--json`')],
@@ -197,7 +195,7 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
 
 const asFiles = (files: Files): readonly SourceFile[] => Object.entries(files).map(([path, text]) => ({ path, text }));
 
-describe('the house checks', () => {
+describe('the checks of the repository', () => {
   it.each(plants)('find %s', (_, check, faulty, repaired) => {
     expect(check(asFiles(faulty)).map(inOneLine)).toHaveLength(1);
     expect(check(asFiles(repaired)).map(inOneLine)).toEqual([]);

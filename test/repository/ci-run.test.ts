@@ -8,9 +8,9 @@ import { expect, onTestFinished, test } from 'vitest';
 const FAKE_NPM = `#!/bin/sh
 case "$*" in
   *"$FAILING"*) echo '  FAILED a_test - the cause'; exit 1 ;;
-  test | *test:long) echo '2 passed, 0 failed' ;;
-  *affected*) printf 'faults\\ntest:integration\\ta.test.ts\\tb.test.ts\\n' ;;
-  *'test:integration -- a.test.ts b.test.ts') printf '   9.0 CPU s  a.test.ts\\n  10.0 CPU s  b.test.ts\\n' ;;
+  *'test -- unit' | *'test -- long') echo '2 passed, 0 failed' ;;
+  *affected*) printf 'test -- faults\\ntest -- integration\\ta.test.ts\\tb.test.ts\\n' ;;
+  *'test -- integration a.test.ts b.test.ts') printf '   9.0 CPU s  a.test.ts\\n  10.0 CPU s  b.test.ts\\n' ;;
 esac`;
 
 function runCi(failing: string, ...args: string[]) {
@@ -34,19 +34,20 @@ test.runIf(isLinux)('a green run ends with the count of all suites', () => {
 test
   .runIf(isLinux)
   .each([
-    'test:long',
+    'test -- long',
     'check -- --skip',
     '--row 31',
     '--row 40',
-    'try-init',
-    'test:recipes',
-    'test:clients',
-    'test:house',
-    'test:integration',
-    'test:page',
-    'test:releases',
-    'test:seeds',
-    'test:steps',
+    'try -- init',
+    'test -- recipes',
+    'test -- clients',
+    'test -- repository',
+    'test -- integration',
+    'test -- page',
+    'test -- releases',
+    'test -- seeds',
+    'test -- steps',
+    'test -- unit',
   ])('it is red if %s fails', (gate) => {
   const { status, stdout } = runCi(gate);
   expect(status).toBe(1);
@@ -54,7 +55,7 @@ test
   expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
 });
 
-test.runIf(isLinux).each(['build', 'check -- lint format', 'check -- types of', 'lint:clients'])('no test runs if %s fails', (gate) => {
+test.runIf(isLinux).each(['build', 'check -- lint format', 'check -- types of', 'check -- clients'])('no test runs if %s fails', (gate) => {
   const { status, stdout } = runCi(gate);
   expect(status).toBe(1);
   expect(stdout).toContain('the cause');
@@ -67,7 +68,7 @@ test.runIf(isLinux)('the two parts run each gate of a whole run, and share only 
 });
 
 test.runIf(isLinux).each([
-  ['short', 'test:releases'],
+  ['short', 'test -- releases'],
   ['long', 'check -- --skip'],
 ])('the part %s is red if %s fails', (part, gate) => {
   expect(runCi(gate, part).status).toBe(1);
@@ -78,8 +79,8 @@ test.runIf(isLinux)('a run for changes follows its plan, and fails without one',
   expect(status).toBe(0);
   expect(stdout.match(/: not affected$/gm)).toHaveLength(2);
   expect(stdout).toContain('CPU time:\n  10.0 CPU s  b.test.ts\n   9.0 CPU s  a.test.ts\n');
-  expect(runCi('test:integration', 'changed').status).toBe(1);
-  expect(runCi('affected -- no-commit', 'changed', 'no-commit').status).toBe(2);
+  expect(runCi('test -- integration', 'changed').status).toBe(1);
+  expect(runCi('affected no-commit', 'changed', 'no-commit').status).toBe(2);
 });
 
 test.runIf(isLinux)('an unknown part is refused', () => {

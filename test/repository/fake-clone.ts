@@ -117,7 +117,8 @@ export interface FakeClone {
 /** Makes a fake clone in a temporary folder. */
 export function openFakeClone(): FakeClone {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-clone-'));
-  cpSync(join(top, 'tools/scripts'), join(folder, 'tools/scripts'), { recursive: true });
+  for (const name of ['build', 'check', 'commands', 'support', 'tests'])
+    cpSync(join(top, 'tools', name), join(folder, 'tools', name), { recursive: true });
   const clone: FakeClone = {
     run: (args, options = {}) => runIn(folder, args, options),
     put(path, text) {

@@ -25,6 +25,6 @@ test('every option has its row, in the order of the help, with its default and i
   expect(rows).toEqual(expected);
 });
 
-test('the pictures of the guide are the drawn ones: `node tools/docs/pictures.mjs` writes them', () => {
+test('the pictures of the guide are the drawn ones: `npm run generate -- pictures` writes them', () => {
   execFileSync(process.execPath, ['tools/docs/pictures.mjs', '--check'], { cwd: top, stdio: 'pipe' });
 });

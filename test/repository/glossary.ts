@@ -19,7 +19,7 @@ const isText = ({ path }: SourceFile): boolean =>
 
 /** Files in which the things of the glossary have their names. */
 const isProduct = ({ path }: SourceFile): boolean =>
-  /\.(ts|proto)$/.test(path) && !/\.(test|suite)\.ts$/.test(path) && !/^(test|tools\/scripts|examples)\//.test(path);
+  /\.(ts|proto)$/.test(path) && !/\.(test|suite)\.ts$/.test(path) && !/^(test|examples)\//.test(path);
 
 /** Finds words to avoid, also as a part of a name. */
 export function findAvoidedWords(files: readonly SourceFile[]): Finding[] {

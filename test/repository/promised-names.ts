@@ -1,6 +1,6 @@
 /**
- * Checks that scripts, commands, flags, environment variables and HTTP endpoints on our pages
- * exist.
+ * Checks that benchmarks, commands, flags, environment variables and HTTP endpoints on our pages
+ * exist. commands.test.ts checks the npm scripts.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +30,6 @@ interface Kind {
 }
 
 const kinds: readonly Kind[] = [
-  { named: /npm run (?:--silent )?([a-z][a-z:-]*)/g, known: scripts, message: 'is no script of package.json' },
   { named: /npm run bench (?:-- )?([a-z][a-z-]*)/g, known: benches, message: 'is no bench of test/bench' },
   { named: /(?:npx |`)millrace ([a-z][a-z-]*)/g, known: commands, message: `is no command of ${programs}` },
   { named: /(?<![\w-])--([a-z][a-z-]*[a-z])/g, known: flags, message: 'is no flag of our programs' },
@@ -69,11 +68,6 @@ function isForReaders({ path }: SourceFile): boolean {
   return path.endsWith('.md') && !path.startsWith('test/');
 }
 
-function scripts(files: readonly SourceFile[]): ReadonlySet<string> {
-  const parsed: { readonly scripts?: Readonly<Record<string, string>> } = JSON.parse(textOf(files, 'package.json') || '{}');
-  return new Set(Object.keys(parsed.scripts ?? {}));
-}
-
 function benches(files: readonly SourceFile[]): ReadonlySet<string> {
   const found = files.flatMap(({ path }) => /^test\/bench\/([^/.]+)\.ts$/.exec(path)?.[1] ?? []);
   return found.length === 0 ? new Set() : new Set([...found, 'suite']);
@@ -96,7 +90,7 @@ function flags(files: readonly SourceFile[]): ReadonlySet<string> {
     // As `parseArgs` takes them.
     ...firstGroups(text, /'?([a-z][a-z-]*)'?: \{ type: '(?:string|boolean)'/g),
   ]);
-  // The files of the house rules include no Python.
+  // The files that these checks read include no Python.
   const ofPython = firstGroups(readFileSync(join(top, pythonCommand), 'utf8'), /add_argument\(\s*"--([a-z-]+)"/g);
   return found.length === 0 ? new Set() : new Set([...found, ...ofPython, ...foreignFlags]);
 }

@@ -1,4 +1,4 @@
-/** The links of published packages. `npm run try-release` builds and installs the packages. */
+/** The links of published packages. `npm run try -- release` builds and installs the packages. */
 import { expect, it } from 'vitest';
 import { repositoryAt, withAbsoluteLinks } from '../../tools/release/metadata.mjs';
 import { version } from '../../tools/release/version.mjs';

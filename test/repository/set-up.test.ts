@@ -163,10 +163,18 @@ describe('npm test', () => {
     ['a runner that fails without a failed test', { passed: 7, failed: 0, skipped: 0 }, '1', '7 passed, 1 failed', 1],
     ['nothing run', { passed: 0, failed: 0, skipped: 0 }, '0', '0 passed, 1 failed', 1],
   ])('ends with its line: %s', async (_, counts, runnerCode, line, code) => {
-    const ending = await clone.run(['tools/tests/main.mjs', 'some/path'], { env: { COUNTS: JSON.stringify(counts), CODE: runnerCode } });
+    const ending = await clone.run(['tools/commands/main.mjs', 'test', 'some/path'], {
+      env: { COUNTS: JSON.stringify(counts), CODE: runnerCode },
+    });
     expect(ending.output).toContain('the runner was asked for some/path');
     expect(lastLine(ending.output)).toBe(line);
     expect(ending.code).toBe(code);
+  });
+
+  it('lists the tiers and suites if no test matches', async () => {
+    const env = { COUNTS: JSON.stringify({ passed: 0, failed: 0, skipped: 0 }), CODE: '1' };
+    const ending = await clone.run(['tools/commands/main.mjs', 'test', 'integartion'], { env });
+    expect(ending).toEqual({ code: 1, output: expect.stringContaining('npm test -- integration') });
   });
 
   it('fails when the runner dies without figures', async () => {

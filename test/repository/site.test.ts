@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { publicPackages } from '../../tools/build/shipped-files.mjs';
 import { callsReference } from '../../tools/docs/calls.ts';
 import { commandsReference } from '../../tools/docs/commands.ts';
 import { version as packageVersion } from '../../tools/release/version.mjs';
-import { publicPackages } from '../../tools/build/shipped-files.mjs';
 import { findDeadAnchors, sidebarOf, withGenerated, withLanguageTabs } from '../../tools/site/pages.ts';
 import typedoc from '../../typedoc.config.mjs';
 import { top } from './source-file.ts';

@@ -44,7 +44,7 @@ const checks: Readonly<Record<string, readonly [(files: readonly SourceFile[]) =
   'every management page is listed': [findUnlistedPages, files],
 };
 
-describe('the house', () => {
+describe('the repository', () => {
   it('is seen at all', () => {
     expect(sources.length).toBeGreaterThan(50);
   });

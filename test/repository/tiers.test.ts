@@ -20,7 +20,7 @@ test.each([
   ['webhook/src/a.integration.test.ts', 'integration'],
   ['broker/src/app/a.test.ts', 'integration'],
   ['broker/src/app/a.long.test.ts', 'long'],
-  ['test/repository/a.test.ts', 'house'],
+  ['test/repository/a.test.ts', 'repository'],
   ['test/simulation/new/a.test.ts', 'seeds'],
 ])('%s is in the tier %s', (path, tier) => {
   expect(found(path)).toMatchObject([{ path, tier }]);

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { changesFor, version } from '../../tools/release/version.mjs';
 
 it('every file names the version of the top package.json', () => {
-  expect([...changesFor(version).keys()], 'run: npm run set-version').toEqual([]);
+  expect([...changesFor(version).keys()], 'run: npm run release -- set-version').toEqual([]);
 });
 
 it('a new version reaches the manifest and the user agent of each language', () => {

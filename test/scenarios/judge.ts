@@ -34,7 +34,7 @@ export async function judge(file: ScenarioFile, scenario: Scenario, options: Loc
 
 async function difference(file: ScenarioFile, scenario: Scenario, trace: Trace): Promise<string[]> {
   const expected = await readTrace(file.expectedUrl(scenario.name));
-  if (expected === undefined) return ['there is no expected trace; REWRITE=1 npm run scenario FILE writes it'];
+  if (expected === undefined) return ['there is no expected trace; REWRITE=1 npm test -- scenario FILE writes it'];
   const found = compare(expected, trace, scenario.order);
   return found === undefined ? [] : [found];
 }
@@ -44,7 +44,7 @@ function resultComplaints(scenario: Scenario, { steps }: Trace): string[] {
     const step = steps[index];
     const found = step === undefined ? '' : resultOf(step);
     if (found === result) return [];
-    return `line ${line} "${text}"\n  expected -> ${result}\n  but got  -> ${found}\n  REWRITE=1 npm run scenario FILE writes the new result`;
+    return `line ${line} "${text}"\n  expected -> ${result}\n  but got  -> ${found}\n  REWRITE=1 npm test -- scenario FILE writes the new result`;
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * `npm run scenario FILE ...` runs files of scenarios, prints what happened, and ends with 1 if
+ * `npm test -- scenario FILE ...` runs files of scenarios, prints what happened, and ends with 1 if
  * something is wrong. REWRITE=1 writes the expected results anew; EVENTS=1 prints the events, too.
  */
 import { pathToFileURL } from 'node:url';
@@ -20,7 +20,13 @@ function printStep(step: TracedStep): void {
   if (EVENTS === '1') for (const event of step.events) console.log(`            ${JSON.stringify(event)}`);
 }
 
-for (const path of process.argv.slice(2)) {
+const paths = process.argv.slice(2);
+if (paths.length === 0) {
+  console.error('Expected one or more .scenario files, but got none.');
+  process.exit(2);
+}
+
+for (const path of paths) {
   const read = await readScenarioFile(pathToFileURL(path));
   const file = REWRITE === '1' ? await rewrite(read) : read;
   for (const scenario of file.scenarios) {

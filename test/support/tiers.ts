@@ -1,8 +1,8 @@
-/** Sorts the test files of the repository into tiers. CONTRIBUTING.md says which command runs which tier. */
+/** Sorts the test files of the repository into tiers. `npm test -- TIER` runs one. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-export const TIERS = ['unit', 'house', 'integration', 'long', 'seeds'] as const;
+export const TIERS = ['unit', 'repository', 'integration', 'long', 'seeds'] as const;
 export type Tier = (typeof TIERS)[number];
 
 /** Whole stories on a real broker that `npm test` runs beside the unit tests. */
@@ -31,7 +31,7 @@ const LONG = [
 ];
 
 /** Tests of the repository itself: its rules, its manual, its scripts and the generator. */
-const HOUSE = [/^test\/(repository|conformance\/languages)\//];
+const REPOSITORY = [/^test\/(repository|conformance\/languages)\//];
 
 /** Tests that start brokers or other processes, or use the disk. */
 const INTEGRATION = [
@@ -47,7 +47,7 @@ const RULES: readonly (readonly [Tier, readonly RegExp[]])[] = [
   ['seeds', SEEDS],
   ['long', LONG],
   ['unit', STORIES],
-  ['house', HOUSE],
+  ['repository', REPOSITORY],
   ['integration', INTEGRATION],
 ];
 

@@ -1,7 +1,8 @@
 /** Runs the benchmark `everyday` in turn with other queues or builds, and prints the ratios so far after each pair. */
+
+import { programIn } from '../build/built-commit.mjs';
 import { quietFigures } from './figures.mjs';
 import { builtFolderOf, median } from './pairs.mjs';
-import { programIn } from '../build/built-commit.mjs';
 
 /** The engines that test/bench/everyday.ts starts. */
 export const QUEUE_PEERS = /** @type {const} */ (['bullmq', 'bullmq-everysec', 'graphile', 'graphile-batched']);

@@ -10,16 +10,16 @@
  * - `--svg FILE [--figure brokerCpuMicros]`: also draws one of them
  * - `--noisy yes`: accepts figures while other programs use the processors
  *
- * All others are those of the benchmark. `npm run bench suite` runs many benchmarks: see bench-suite.mjs.
+ * All others are those of the benchmark. `npm run bench suite` runs many benchmarks: see suite.mjs.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setUp } from '../build/set-up.mjs';
+import { root } from '../support/run.mjs';
 import { compareEveryday } from './everyday.mjs';
 import { benchCommand, printTables, quietFigures, writeChart } from './figures.mjs';
 import { comparePairs } from './pairs.mjs';
 import { runSuite } from './suite.mjs';
-import { root } from '../support/run.mjs';
-import { setUp } from '../build/set-up.mjs';
 
 const [name, ...given] = process.argv.slice(2);
 /** The flags of this script, with their defaults. */

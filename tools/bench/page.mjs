@@ -1,10 +1,10 @@
 /** Writes the page of results and its chart from the stored results of `npm run bench suite`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { root } from '../support/run.mjs';
 import { escaped } from './figures.mjs';
 import { median } from './pairs.mjs';
 import { BASE_COMMIT, opponentOf, runs, subjects } from './runs.mjs';
-import { root } from '../support/run.mjs';
 
 export const RESULTS_FILE = 'test/bench/results.json';
 /** The page says so if a run had fewer pairs. */

@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { quietFigures } from './figures.mjs';
 import { buildCommit, commitId, programIn } from '../build/built-commit.mjs';
+import { quietFigures } from './figures.mjs';
 
 /** The other engines, and the benchmarks whose work they can do. */
 const peers = {

@@ -1,16 +1,16 @@
 /**
- * `npm run bench suite [-- --only ID,ID]` does the runs of bench-runs.mjs. After each one it stores the figures, and
+ * `npm run bench suite [-- --only ID,ID]` does the runs of runs.mjs. After each one it stores the figures, and
  * writes the page of results. With `--against COMMIT`, or with flags for the benchmarks, it only prints them.
  */
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { inWords, root } from '../support/run.mjs';
 import { benchCommand, quietFigures } from './figures.mjs';
 import { RESULTS_FILE, readResults, tableOf, writePage } from './page.mjs';
 import { runPairs } from './pairs.mjs';
 import { DATA_FOLDER, opponentOf, runs } from './runs.mjs';
-import { inWords, root } from '../support/run.mjs';
 
 /** Digits of a stored ratio. */
 const RATIO_DIGITS = 4;

@@ -4,8 +4,8 @@
  */
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';
-import { publicDeclarations } from './build-cjs.mjs';
 import { root } from '../support/run.mjs';
+import { publicDeclarations } from './build-cjs.mjs';
 
 /** Packages whose `tsconfig.json` has `emitDeclarationOnly`. */
 export const bundledPackages = ['packages/bpmn', 'clients/typescript', 'workers', 'packages/codec'];

@@ -4,8 +4,8 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageOf } from './build-cjs.mjs';
 import { root } from '../support/run.mjs';
+import { packageOf } from './build-cjs.mjs';
 
 /** Modules of the broker that only export from such a package, without a suffix. */
 export const packageModules = ['shell/downstream/archive/stores/s3-package', 'shell/downstream/exporters/targets/kafka-package'];

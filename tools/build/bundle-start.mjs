@@ -6,8 +6,8 @@ import { rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { rolldown } from 'rolldown';
-import { packageModules } from './bundle-packages.mjs';
 import { root } from '../support/run.mjs';
+import { packageModules } from './bundle-packages.mjs';
 
 const dist = join(root, 'broker', 'dist');
 const target = join(dist, 'start');

@@ -4,8 +4,8 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clearStamp, fingerprint, isFresh, leaveStamp } from './freshness.mjs';
 import { inWords, root, run } from '../support/run.mjs';
+import { clearStamp, fingerprint, isFresh, leaveStamp } from './freshness.mjs';
 import { setUp, takeTurn } from './set-up.mjs';
 import { packableFiles, publicPackages } from './shipped-files.mjs';
 

@@ -3,9 +3,9 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isInstallation, root, runStep } from '../support/run.mjs';
 import { requireNode } from './check-node.mjs';
 import { clearStamp, fingerprint, isFresh, isInstalled, leaveStamp, listFiles } from './freshness.mjs';
-import { isInstallation, root, runStep } from '../support/run.mjs';
 import { ship } from './shipped-files.mjs';
 
 /** How long one set-up waits for another in the same clone, in milliseconds. */

@@ -4,11 +4,11 @@
  */
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { root } from '../support/run.mjs';
 import { buildCjs, dualPackages, publicDeclarations } from './build-cjs.mjs';
 import { buildEsm, bundledPackages } from './build-esm.mjs';
 import { bundlePackage, packageModules } from './bundle-packages.mjs';
 import { clearStamp, isFresh, leaveStamp, listFiles } from './freshness.mjs';
-import { root } from '../support/run.mjs';
 
 /** Folders of all packages that people install, each after those it depends on. */
 export const publicPackages = [

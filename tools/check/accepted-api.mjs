@@ -31,7 +31,7 @@ export function compareApi(folder, current, { accept }) {
   });
   return changed.length === 0
     ? []
-    : [...differences, 'If no documented program breaks, or the changelog has its upgrade step, run: npm run api:accept'];
+    : [...differences, 'If no documented program breaks, or the changelog has its upgrade step, run: npm run check -- accept-api'];
 }
 
 function linesOnlyIn(text, other) {

@@ -1,11 +1,11 @@
-/** Compares the signatures of the TypeScript packages with the accepted ones in `tools/api/`. `npm run api:accept` accepts them. */
+/** Compares the signatures of the TypeScript packages with the accepted ones in `tools/api/`, or with `--accept` accepts them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
-import { compareApi } from './accepted-api.mjs';
-import { root } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
 import { entryPointsOf, manifestOf, publicPackages } from '../build/shipped-files.mjs';
+import { root } from '../support/run.mjs';
+import { compareApi } from './accepted-api.mjs';
 
 const accept = process.argv.includes('--accept');
 const scratch = join(root, '.cache', 'api');

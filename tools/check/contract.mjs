@@ -1,6 +1,6 @@
 /**
  * Compares the contract with the accepted one in proto/accepted.binpb, so that no change breaks
- * existing clients. `npm run contract:accept` writes that file again. Use it only for additions, or
+ * existing clients. `npm run check -- accept-contract` writes that file again. Use it only for additions, or
  * for a break that docs/internals/decisions.md explains.
  */
 import { existsSync } from 'node:fs';

@@ -2,10 +2,10 @@
 
 import { dualPackages } from '../build/build-cjs.mjs';
 import { packAll } from '../build/pack.mjs';
+import { setUp } from '../build/set-up.mjs';
+import { root, run } from '../support/run.mjs';
 import { strayFileProblems } from './packed-kinds.mjs';
 import { undeclaredTypeProblems } from './packed-types.mjs';
-import { root, run } from '../support/run.mjs';
-import { setUp } from '../build/set-up.mjs';
 import { sizeProblems } from './size-limits.mjs';
 
 await setUp();

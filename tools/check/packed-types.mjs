@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import ts from 'typescript';
-import { root } from '../support/run.mjs';
 import { manifestOf } from '../build/shipped-files.mjs';
+import { root } from '../support/run.mjs';
 
 /** The matchers for Vitest, which only its users import. */
 const FOR_VITEST = /\/testing\/vitest\.d\.ts$/;

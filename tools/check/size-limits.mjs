@@ -2,10 +2,10 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { dualPackages } from '../build/build-cjs.mjs';
-import { bytesMaxOf, minifiedBytes } from './code-size.mjs';
 import { listFiles } from '../build/freshness.mjs';
-import { root } from '../support/run.mjs';
 import { entryPointsOf, manifestOf } from '../build/shipped-files.mjs';
+import { root } from '../support/run.mjs';
+import { bytesMaxOf, minifiedBytes } from './code-size.mjs';
 
 /**
  * Minified code as it was last measured. Each limit is a fifth higher.

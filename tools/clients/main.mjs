@@ -1,17 +1,15 @@
 /**
- * Works on the clients that are not in TypeScript. `npm run generate:clients` writes their code that
- * comes from the contract, `npm run test:clients` runs their tests, and the task `lint` runs their
- * linters. clients/README.md says what the folder of a language contains.
+ * Generates, tests and lints the clients that are not in TypeScript. clients/README.md says what the folder of a language contains.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ClientChecks } from './client-checks.mjs';
-import { outdatedCopies, writeCopies } from '../generator/generated-copies.mjs';
-import { inWords, root, run } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
+import { outdatedCopies, writeCopies } from '../generator/generated-copies.mjs';
 import { outdatedCalls, typedCalls, writeCalls } from '../generator/typed-calls.mjs';
+import { inWords, root, run } from '../support/run.mjs';
+import { ClientChecks } from './client-checks.mjs';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -67,11 +65,11 @@ async function findOutdated() {
   const outdated = languages.filter(
     (language) => !existsSync(stampOf(language)) || readFileSync(stampOf(language), 'utf8').trim() !== contract,
   );
-  for (const language of outdated) console.error(`clients/${language} comes from an older contract: run npm run generate:clients`);
+  for (const language of outdated) console.error(`clients/${language} comes from an older contract: run npm run generate -- clients`);
   const files = outdatedCalls(await typedCalls());
-  for (const path of files) console.error(`clients/${path} is not what the generator writes: run npm run generate:clients`);
+  for (const path of files) console.error(`clients/${path} is not what the generator writes: run npm run generate -- clients`);
   const copies = outdatedCopies();
-  for (const { source, path } of copies) console.error(`${path} is not what ${source} says: run npm run generate:clients`);
+  for (const { source, path } of copies) console.error(`${path} is not what ${source} says: run npm run generate -- clients`);
   return [...new Set([...outdated, ...files.map((path) => path.split('/')[0]), ...copies.map(({ path }) => path)])];
 }
 

@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { root } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
+import { root } from '../support/run.mjs';
 
 /**
  * One Ctrl-C can arrive twice (from the terminal and from npm); a repeat within this time is the

@@ -1,6 +1,6 @@
 /**
  * Writes a table of the results of `millrace-conformance run --json`:
- * `node tools/docs/conformance-table.mjs FOLDER CLIENT...`. The folder has a file CLIENT.MODE.json for each
+ * `npm run generate -- conformance-table FOLDER CLIENT...`. The folder has a file CLIENT.MODE.json for each
  * mode of a client, such as `go.poll.json`. A client passes a scenario if it does so in each mode.
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 
 const [folder, ...clients] = process.argv.slice(2);
 if (folder === undefined || clients.length === 0) {
-  console.error('Expected a folder and the names of clients: node tools/docs/conformance-table.mjs FOLDER CLIENT...');
+  console.error('Expected a folder and the names of clients: npm run generate -- conformance-table FOLDER CLIENT...');
   process.exit(2);
 }
 

@@ -1,8 +1,8 @@
 /** `npm run docs` builds the manual and the TypeScript API reference into dist/docs. */
 import { join } from 'node:path';
 import { clearStamp, isFresh, leaveStamp } from '../build/freshness.mjs';
-import { root, runStep } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
+import { root, runStep } from '../support/run.mjs';
 
 const site = join(root, 'tools', 'site');
 const manifests = ['tools/site/package.json', 'tools/site/package-lock.json'];
@@ -14,7 +14,7 @@ const isBuilt =
   // VitePress empties dist/docs, so it goes first.
   (await runStep('building the manual', ['node', 'node_modules/vitepress/bin/vitepress.js', 'build'], { cwd: site })) &&
   (await runStep('building the API reference', ['node', 'node_modules/typedoc/bin/typedoc']));
-if (isBuilt) console.log('The site is in dist/docs. To read it, run: npm run docs:serve');
+if (isBuilt) console.log('The site is in dist/docs. To read it, run: npm run docs -- serve');
 else process.exitCode = 1;
 
 async function install() {

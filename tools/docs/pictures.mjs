@@ -1,5 +1,5 @@
 /**
- * `node tools/docs/pictures.mjs` draws the pictures of docs/guide/bpmn. With `--check` it writes
+ * `npm run generate -- pictures` draws the pictures of docs/guide/bpmn. With `--check` it writes
  * nothing, and ends with 1 when a picture is out of date.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -173,7 +173,7 @@ for (const [name, [elements, flows]] of Object.entries(pictures)) {
   const picture = drawDiagram({ shapes, edges }, [...known, ...taken]);
   if (!process.argv.includes('--check')) writeFileSync(path, picture);
   else if (readFileSync(path, 'utf8') !== picture) {
-    console.error(`Expected docs/guide/bpmn/${name}.svg to be as drawn, but it is not: node tools/docs/pictures.mjs`);
+    console.error(`Expected docs/guide/bpmn/${name}.svg to be as drawn, but it is not: npm run generate -- pictures`);
     process.exitCode = 1;
   }
 }

@@ -1,9 +1,9 @@
 /** Writes and checks the committed files that repeat one source in several languages. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { root } from '../support/run.mjs';
 import { boundCopies } from './bounds.mjs';
 import { sqlCopies } from './outbox-sql.mjs';
-import { root } from '../support/run.mjs';
 
 /** @typedef {{ source: string, path: string, content: string }} Copy */
 

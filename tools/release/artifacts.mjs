@@ -3,9 +3,9 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
-import { inWords, root } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
 import { manifestOf, publicPackages } from '../build/shipped-files.mjs';
+import { inWords, root } from '../support/run.mjs';
 import { withAbsoluteLinks } from './metadata.mjs';
 import { execute, replaceIn } from './steps.mjs';
 import { version } from './version.mjs';
@@ -141,7 +141,7 @@ async function buildRust({ stage, out, repository }) {
   const head = `[package]\nrepository = "${repository.url}"\nhomepage = "${repository.sources}/clients/rust/README.md"\n`;
   replaceIn(join(stage, 'Cargo.toml'), /^\[package\]\n/, head);
   replaceIn(join(stage, 'Cargo.toml'), /$/, '\n[package.metadata.docs.rs]\nall-features = true\n');
-  // `npm run try-release` compiles the crate.
+  // `npm run try -- release` compiles the crate.
   await execute(['cargo', 'package', '--no-verify', '--target-dir', 'target'], stage);
   cpSync(join(stage, `target/package/millrace-${version}.crate`), join(out, `millrace-${version}.crate`));
 }

@@ -7,8 +7,8 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileS
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { root, sharedCache } from '../support/run.mjs';
 import { manifestOf, publicPackages } from '../build/shipped-files.mjs';
+import { root, sharedCache } from '../support/run.mjs';
 import { archiveOf, releaseFolder } from './artifacts.mjs';
 import { execute, replaceIn } from './steps.mjs';
 import { version } from './version.mjs';
@@ -105,7 +105,7 @@ millrace = { version = "${version}", registry = "release" }
 /** @param {string} part */
 function builtPart(part) {
   const folder = join(releaseFolder, part);
-  if (!existsSync(folder)) throw new Error(`Expected ${folder}, but it is missing. Run: npm run release -- --build`);
+  if (!existsSync(folder)) throw new Error(`Expected ${folder}, but it is missing. Run: npm run release -- build`);
   return folder;
 }
 

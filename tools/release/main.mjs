@@ -1,30 +1,33 @@
 /**
- * `npm run release -- --build [--only PART]` builds all packages and the site into dist/release. Without `--build`, it publishes the
- * npm packages with provenance, or with `--dry-run` says what is missing. After a failure, run it again: it publishes the rest.
+ * `npm run release -- build [--only PART]` builds all packages and the site into dist/release. `npm run release -- publish` publishes
+ * the npm packages with provenance, or with `--dry-run` says what is missing. After a failure, run it again: it publishes the rest.
  */
 // @ts-check
 import { parseArgs } from 'node:util';
+import { manifestOf, publicPackages } from '../build/shipped-files.mjs';
+import { root, run } from '../support/run.mjs';
 import { archiveOf, buildRelease, parts } from './artifacts.mjs';
 import { repositoryAt } from './metadata.mjs';
 import { execute } from './steps.mjs';
 import { changesFor, version } from './version.mjs';
-import { root, run } from '../support/run.mjs';
-import { manifestOf, publicPackages } from '../build/shipped-files.mjs';
 
 try {
+  const [task, ...args] = process.argv.slice(2);
   const { values } = parseArgs({
+    args,
     options: {
-      build: { type: 'boolean' },
       'dry-run': { type: 'boolean', default: false },
       only: { type: 'string', multiple: true },
       repository: { type: 'string' },
     },
   });
   const url = values.repository ?? process.env['MILLRACE_REPOSITORY'];
-  if (values.only && !(values.build && values.only.every((part) => parts.includes(part))))
-    throw new Error(`Expected --only together with --build, and with one of ${parts.join(', ')}`);
-  const problems = [...changesFor(version).keys()].map((path) => `${path} names another version than ${version}. Run: npm run set-version`);
-  if (!values.build) await publish(url, values['dry-run'], problems);
+  if (values.only && !(task === 'build' && values.only.every((part) => parts.includes(part))))
+    throw new Error(`Expected --only after the argument build, with one of ${parts.join(', ')}`);
+  const problems = [...changesFor(version).keys()].map(
+    (path) => `${path} names another version than ${version}. Run: npm run release -- set-version`,
+  );
+  if (task === 'publish') await publish(url, values['dry-run'], problems);
   else if (problems.length > 0) throw new Error(problems.join('\n'));
   else await buildRelease(values.only ?? parts, repositoryAt(url));
 } catch (error) {
@@ -44,7 +47,7 @@ async function publish(url, isDryRun, versionProblems) {
   if (process.env['ACTIONS_ID_TOKEN_REQUEST_URL'] === undefined && process.env['SIGSTORE_ID_TOKEN'] === undefined)
     problems.push('provenance needs GitHub Actions (with the permission "id-token: write") or GitLab CI (with SIGSTORE_ID_TOKEN)');
   if (problems.length > 0) console.log(`Not in place yet:\n${problems.map((problem) => `- ${problem}`).join('\n')}`);
-  if (!isDryRun && problems.length > 0) throw new Error('Nothing was published. To build the packages only, add --build.');
+  if (!isDryRun && problems.length > 0) throw new Error('Nothing was published. To build the packages only, run: npm run release -- build');
 
   const missing = [];
   for (const { name } of publicPackages.map(manifestOf)) if (!(await isPublished(name))) missing.push(name);

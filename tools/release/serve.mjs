@@ -1,4 +1,4 @@
-/** `npm run release:serve` offers dist/release on this machine until it is stopped, and prints the settings for each package manager. */
+/** `npm run release -- serve` offers dist/release on this machine until it is stopped, and prints the settings for each package manager. */
 // @ts-check
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

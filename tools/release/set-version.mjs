@@ -1,9 +1,9 @@
-/** `npm run set-version [-- VERSION]` gives all packages of all languages one version, by default that of the top package.json. */
+/** `npm run release -- set-version [VERSION]` gives all packages of all languages one version, by default that of the top package.json. */
 // @ts-check
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { changesFor, version } from './version.mjs';
 import { root } from '../support/run.mjs';
+import { changesFor, version } from './version.mjs';
 
 const wanted = process.argv[2] ?? version;
 try {

@@ -1,7 +1,7 @@
 /**
- * `npm run try-init [-- LANGUAGE ... --from clone|packed|git|registry]` writes a project with `millrace init` outside the clone, and runs the
- * install and test commands of its README. It needs the registries and the tool chain of each language. `git` installs the last commit.
- * `registry` installs the packages of dist/release by name.
+ * `npm run try -- init [LANGUAGE ... --from clone|packed|git|registry]` writes a project with `millrace init` outside the clone, and
+ * runs the install and test commands of its README. It needs the registries and the tool chain of each language. `git` installs the last
+ * commit. `registry` installs the packages of dist/release by name.
  */
 import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { packAll } from '../build/pack.mjs';
-import { offerSdk, startNpmRegistry } from './local-registries.mjs';
-import { inWords, root, run } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
+import { inWords, root, run } from '../support/run.mjs';
+import { offerSdk, startNpmRegistry } from './local-registries.mjs';
 
 /** For one installation, or one project. */
 const STEP_MAX_MS = 10 * 60_000;

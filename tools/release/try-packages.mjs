@@ -1,5 +1,5 @@
 /**
- * `npm run try-packages` installs the packed packages in an empty project and
+ * `npm run try -- packages` installs the packed packages in an empty project and
  * loads them with popular tools. It needs the npm registry. `npm
  * run check -- packages` does a short form without the tools.
  */
@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { dualPackages } from '../build/build-cjs.mjs';
 import { packAll } from '../build/pack.mjs';
-import { inWords, run } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
+import { inWords, run } from '../support/run.mjs';
 
 /** TypeScript 5 is the last with the old module resolution, which projects still use. */
 const tools = { jest: '30.5.2', webpack: '5.114.6', esbuild: '0.28.2', tsx: '4.23.16', typescript: '5.9.3', '@types/node': '26.6.13' };

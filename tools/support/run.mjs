@@ -1,4 +1,4 @@
-/** Runs other programs for the scripts of this folder, one at a time, and measures their time. */
+/** Runs other programs for the tools, one at a time, and measures their time. */
 import { spawn } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { homedir } from 'node:os';

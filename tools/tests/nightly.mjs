@@ -1,4 +1,4 @@
-/** `npm run test:nightly [-- PART ... --minutes N]` runs what CI leaves out. It runs all parts, also after a failure. */
+/** `npm test -- nightly [PART ... --minutes N]` runs what CI leaves out. It runs all parts, also after a failure. */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { inWords, run } from '../support/run.mjs';
@@ -17,17 +17,17 @@ const search = ['--from', 'new', '--minutes', values.minutes, '--processes', Str
 /** @type {Record<string, string[]>} The npm script of each part, with its arguments. */
 const parts = {
   seeds: ['simulate', '--', '--core', 'all', ...search],
-  faults: ['faults'],
-  backlog: ['backlog'],
-  deletions: ['test:deletions'],
-  lint: ['lint:clients', '--', '--strict', '--full'],
-  languages: ['test:clients', '--', '--strict', '--full'],
-  steps: ['test:steps', '--', '--seeds', '200', '--from', 'new'],
-  'step-bugs': ['test:steps', '--', '--planted'],
-  outbox: ['try-outbox'],
-  'python-servers': ['try-python-servers', '--', '--strict'],
-  ruby: ['try-ruby'],
-  packages: ['try-release'],
+  faults: ['test', '--', 'faults'],
+  backlog: ['test', '--', 'backlog'],
+  deletions: ['test', '--', 'deletions'],
+  lint: ['check', '--', 'clients', '--strict', '--full'],
+  languages: ['test', '--', 'clients', '--strict', '--full'],
+  steps: ['test', '--', 'steps', '--seeds', '200', '--from', 'new'],
+  'step-bugs': ['test', '--', 'steps', '--planted'],
+  outbox: ['try', '--', 'outbox'],
+  'python-servers': ['try', '--', 'python-servers', '--strict'],
+  ruby: ['try', '--', 'ruby'],
+  packages: ['try', '--', 'release'],
   docs: ['docs'],
 };
 

@@ -1,11 +1,11 @@
 /**
- * `npm run test:page` uses the web page as a person does, in the Chromium of this machine. Without
+ * `npm test -- page` uses the web page as a person does, in the Chromium of this machine. Without
  * one it says so and tests nothing, which is a failure in CI.
  */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { run } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
+import { run } from '../support/run.mjs';
 
 /** Names under which Chromium and its relatives are installed. The first is the lightest. */
 const names = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge'];

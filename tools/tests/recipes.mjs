@@ -1,15 +1,15 @@
 /**
- * `npm run test:recipes` installs the examples for frameworks and for tracing outside the clone, and runs them against a broker.
+ * `npm test -- recipes` installs the examples for frameworks and for tracing outside the clone, and runs them against a broker.
  * It needs the registries of npm and Python. The frameworks stay installed in the shared cache; the examples and our packages are
  * replaced in each run. Arguments go to Vitest.
  */
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { withLock } from '../support/file-lock.mjs';
 import { fingerprint, listFiles } from '../build/freshness.mjs';
 import { packAll } from '../build/pack.mjs';
-import { inWords, root, run, sharedCache } from '../support/run.mjs';
 import { setUp } from '../build/set-up.mjs';
+import { withLock } from '../support/file-lock.mjs';
+import { inWords, root, run, sharedCache } from '../support/run.mjs';
 
 const STEP_MAX_MS = 5 * 60_000;
 const EXAMPLES = ['nestjs', 'nextjs', 'fastapi', 'django', 'tracing'];

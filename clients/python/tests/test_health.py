@@ -1,4 +1,4 @@
-"""A worker is ready only while it can get jobs. `npm run test:recipes` also cuts its connection."""
+"""A worker is ready only while it can get jobs. `npm test -- recipes` also cuts its connection."""
 
 import asyncio
 import logging

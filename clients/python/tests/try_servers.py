@@ -1,4 +1,4 @@
-"""The clients under real web servers. `npm run try-python-servers` runs this, and CI does not."""
+"""The clients under real web servers. `npm run try -- python-servers` runs this; CI does not."""
 
 import asyncio
 import os

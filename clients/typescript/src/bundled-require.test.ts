@@ -1,4 +1,4 @@
-/** Only a `require` that throws gets a global one beside it. `npm run try-packages` tests the same with esbuild itself. */
+/** Only a `require` that throws gets a global one beside it. `npm run try -- packages` tests the same with esbuild itself. */
 import { readFileSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';

@@ -312,7 +312,7 @@ const noJournal: Scenario = {
   }),
 };
 
-/** A scenario cannot steer the journals of a real gateway, as behind the relay of `npm run try-proxy`. */
+/** A scenario cannot steer the journals of a real gateway, as behind the relay of `npm run try -- proxy`. */
 function ifJournalsAreKept(scenario: Scenario): Scenario {
   const notAsked = { faults: [], figures: 'the gateway shows no journals', notApplicable: true };
   return { ...scenario, judge: async (harness) => (harness.gateway.journalOf ? scenario.judge(harness) : notAsked) };

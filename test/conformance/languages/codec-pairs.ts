@@ -1,5 +1,5 @@
 /**
- * Each SDK seals and stores fresh values, and each one reads those of all. `npm run test:clients` builds the programs, and runs this
+ * Each SDK seals and stores fresh values, and each one reads those of all. `npm test -- clients` builds the programs, and runs this
  * with the names of their languages.
  *
  * A program gets a folder for keys and objects as its argument, and seals `iban` and `passport` for `customerId`. It answers each

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 const JAVA = 'java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC';
 const ROOT = join(import.meta.dirname, '../../..');
 
-/** For each SDK, a file that `npm run test:clients` builds, and the command line that uses it. */
+/** For each SDK, a file that `npm test -- clients` builds, and the command line that uses it. */
 const programs: Readonly<Record<string, readonly [built: string, command: (built: string, root: string) => string]>> = {
   typescript: ['packages/conformance/clients/millrace-worker.mjs', (built) => `node "${built}"`],
   go: ['.cache/clients/go/worker', (built) => `"${built}"`],
@@ -27,6 +27,6 @@ export const LANGUAGES = Object.keys(programs);
 export function commandOf(language: string, complain: (problem: string) => never, root = ROOT): string {
   const [path, command] = programs[language] ?? complain(`Expected one of ${LANGUAGES.join(', ')}, but got '${language}'`);
   const built = join(root, path);
-  if (!existsSync(built)) complain(`Expected ${built}, but it is not built: run npm run test:clients -- ${language}`);
+  if (!existsSync(built)) complain(`Expected ${built}, but it is not built: run npm test -- clients ${language}`);
   return command(built, root);
 }

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { GENERATED } from '../../../tools/generator/text.ts';
-import { root } from '../../../tools/support/run.mjs';
 import { outdatedCalls, typedCalls, writeCalls } from '../../../tools/generator/typed-calls.mjs';
+import { root } from '../../../tools/support/run.mjs';
 
 vi.setConfig({ testTimeout: 180_000 });
 

@@ -1,4 +1,4 @@
-/** Runs programs with the tools and caches of `npm run test:clients`. */
+/** Runs programs with the tools and caches of `npm test -- clients`. */
 import { join } from 'node:path';
 import { ClientChecks } from '../../../tools/clients/client-checks.mjs';
 import { withLock } from '../../../tools/support/file-lock.mjs';

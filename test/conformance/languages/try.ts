@@ -1,6 +1,6 @@
 /**
  * Runs the process of examples/five-languages. Each of its steps is served by a program in another
- * language: `npm run try-languages`. TypeScript serves the steps whose tool chain is not installed.
+ * language: `npm run try -- languages`. TypeScript serves the steps whose tool chain is not installed.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

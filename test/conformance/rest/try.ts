@@ -1,5 +1,5 @@
 /**
- * Runs REST clients of others, unchanged, against a broker: `npm run try-rest-clients [-- NAME ...]`.
+ * Runs REST clients of others, unchanged, against a broker: `npm run try -- rest-clients [NAME ...]`.
  * Each prints the calls that fail and how many passed. The first run downloads the client with the
  * tools of its language: Python 3.15, Java 25 with Maven, npm.
  */

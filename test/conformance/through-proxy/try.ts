@@ -1,4 +1,4 @@
-/** `npm run try-proxy`: runs the conformance scenarios of our SDKs through a proxy with two clusters. See the README above. */
+/** `npm run try -- proxy`: runs the conformance scenarios of our SDKs through a proxy with two clusters. See the README above. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

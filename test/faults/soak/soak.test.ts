@@ -1,4 +1,4 @@
-/** The short form of `npm run soak`: some seconds, with one drain and one kill. */
+/** The short form of `npm test -- soak`: some seconds, with one drain and one kill. */
 import { expect, test } from 'vitest';
 import { growthBytes, type SoakSample, soak } from './soak.ts';
 

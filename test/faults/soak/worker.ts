@@ -1,5 +1,5 @@
 /**
- * `npm run soak [-- --minutes 20 --rate 30]` runs workers with one broker for a long time. It
+ * `npm test -- soak [--minutes 20 --rate 30]` runs workers with one broker for a long time. It
  * prints one JSON line for each sample and one at the end. The exit code is 1 if the heap grew, a
  * job was lost or completed twice, or Node printed a warning.
  */

@@ -1,4 +1,4 @@
-/** The program behind `npm run try-agent`. */
+/** The program behind `npm run try -- agent`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';

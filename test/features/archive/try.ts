@@ -1,4 +1,4 @@
-/** `npm run try-archive`: uses a real S3 server as the archive, also while it stands still or refuses the broker. */
+/** `npm run try -- archive`: uses a real S3 server as the archive, also while it stands still or refuses the broker. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

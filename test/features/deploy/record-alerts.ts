@@ -1,5 +1,5 @@
 /**
- * `npm run record-alerts`: causes faults in clusters of three real brokers, scrapes them before, during and after each,
+ * `npm run generate -- alerts`: causes faults in clusters of three real brokers, scrapes them before, during and after each,
  * and writes the samples as a test for promtool. `npm run check -- deployment` runs that test.
  *
  * Rules wait minutes before they fire, so the test holds each scrape for a quarter of an hour.
@@ -96,7 +96,8 @@ async function recordAll(faulty: AlertFault['faulty']): Promise<readonly object[
 
 const tests = [...(await recordAll('links')), ...(await recordAll('machines'))];
 const document = new Document({ rule_files: ['alerts.yml'], evaluation_interval: '1m', tests });
-document.commentBefore = ' Written by `npm run record-alerts`: metrics of real brokers before, during and after each fault. Do not edit.';
+document.commentBefore =
+  ' Written by `npm run generate -- alerts`: metrics of real brokers before, during and after each fault. Do not edit.';
 visit(document, {
   Map(_key, map) {
     map.flow = map.has('series') || map.has('labels');

@@ -1,6 +1,6 @@
 /**
  * Exports records to a real server while the broker is killed, and checks that each record arrived
- * once; then tries TLS, passwords, compression and refused records: `npm run try-exporters [-- NAME ...]`.
+ * once; then tries TLS, passwords, compression and refused records: `npm run try -- exporters [NAME ...]`.
  * Needs PostgreSQL, Java and Maven, each for its target.
  * The environment variables KAFKA_LIBRARIES and OPENSEARCH_LIBRARIES name folders with the packages of Maven.
  */

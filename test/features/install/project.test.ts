@@ -1,4 +1,4 @@
-/** `millrace init` and `millrace dev`, as programs. `npm run try-init` also installs and tests the projects. */
+/** `millrace init` and `millrace dev`, as programs. `npm run try -- init` also installs and tests the projects. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,9 +1,9 @@
 /** The archives that a release sends to the npm registry. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
+import { manifestOf, publicPackages } from '../../../tools/build/shipped-files.mjs';
 import { archiveOf, buildRelease } from '../../../tools/release/artifacts.mjs';
 import { repositoryAt } from '../../../tools/release/metadata.mjs';
-import { manifestOf, publicPackages } from '../../../tools/build/shipped-files.mjs';
 
 it('has only entries for files, because the registry refuses those for folders', { timeout: 600_000 }, async () => {
   await buildRelease(['npm'], repositoryAt('https://git.example/owner/millrace'));

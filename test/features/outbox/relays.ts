@@ -42,7 +42,7 @@ export async function typescriptRelays(pool: Queryable): Promise<Relays> {
   };
 }
 
-/** It uses the environment of `npm run test:clients`, and installs it if it is missing. */
+/** It uses the environment of `npm test -- clients`, and installs it if it is missing. */
 export async function pythonRelays(_pool: Queryable, url: string): Promise<Relays> {
   const { code, output } = await runWithTools('python', root, 'echo "$venv/bin/python"');
   if (code !== 0) throw new Error(output);

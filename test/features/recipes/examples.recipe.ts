@@ -1,4 +1,4 @@
-/** Runs the examples of docs/guide/frameworks.md and docs/guide/tracing.md, as `npm run test:recipes` has installed them. */
+/** Runs the examples of docs/guide/frameworks.md and docs/guide/tracing.md, as `npm test -- recipes` has installed them. */
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Program, start, startBroker, startGate, startService } from './surroundings.ts';

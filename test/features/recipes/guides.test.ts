@@ -1,4 +1,4 @@
-/** The guides show the examples as they run, and the installation of `npm run test:recipes` is locked to their versions. */
+/** The guides show the examples as they run, and the installation of `npm test -- recipes` is locked to their versions. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 

@@ -1,4 +1,4 @@
-/** The recipes need an installation, which `npm run test:recipes` makes, so `npm test` leaves them out. */
+/** The recipes need an installation, which `npm test -- recipes` makes, so `npm test` leaves them out. */
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({

@@ -32,18 +32,18 @@ test.each([
   [['test/bench/shared.ts'], ['spawns', 'reads', 'table'], true],
 ])('a change of %j runs the tests %j', (changed, names, runsFaults) => {
   const gates = narrowedGates(changed, graph, tests);
-  expect(gates.get('npm test')).toEqual(names.map((name) => expect.stringContaining(`/${name}.test.ts`)));
-  expect(!gates.has('faults')).toBe(runsFaults);
+  expect(gates.get('test -- unit')).toEqual(names.map((name) => expect.stringContaining(`/${name}.test.ts`)));
+  expect(!gates.has('test -- faults')).toBe(runsFaults);
 });
 
 test.each([
-  ['test/features/page/runs.browser.ts', ['test:page']],
-  ['test/features/page/operator.ts', ['test:page']],
-  ['test/features/recipes/next.recipe.ts', ['test:recipes']],
+  ['test/features/page/runs.browser.ts', ['test -- page']],
+  ['test/features/page/operator.ts', ['test -- page']],
+  ['test/features/recipes/next.recipe.ts', ['test -- recipes']],
   ['test/bench/results.json', []],
 ])('a change of %s runs the gates %j', (path, expected) => {
   const gates = narrowedGates([path], graph, tests);
-  expect(['test:page', 'test:recipes', 'test:clients'].filter((gate) => !gates.has(gate))).toEqual(expected);
+  expect(['test -- page', 'test -- recipes', 'test -- clients'].filter((gate) => !gates.has(gate))).toEqual(expected);
 });
 
 test.each(['package-lock.json', 'workers/tsconfig.json', 'proto/gateway/gateway.proto', 'tools/support/run.mjs', 'test/support/tiers.ts'])(

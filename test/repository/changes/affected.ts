@@ -1,9 +1,9 @@
 /** Finds the test files and the gates of `.ci/run` that changed files can affect. What no rule here excludes is affected. */
-import type { TestFile, Tier } from '../../support/tiers.ts';
+import { type TestFile, TIERS, type Tier } from '../../support/tiers.ts';
 import type { ImportGraph } from './import-graph.ts';
 
 /** Manifests, configuration, the contract, scripts and the set-up of tests. */
-const AFFECTS_ALL = /^(?!.*\.md$)([^/]+$|(test\/support|\.ci|proto|tools\/scripts)\/|.*\/(package|tsconfig)[^/]*\.json$)/;
+const AFFECTS_ALL = /^(?!.*\.md$)([^/]+$|(test\/support|\.ci|proto)\/|tools\/.*\.mjs$|.*\/(package|tsconfig)[^/]*\.json$)/;
 
 const DOCS = /^docs\/|^(?!packages\/templates\/).*\.md$/;
 /** Those of examples are also run as parts of their projects. */
@@ -36,25 +36,18 @@ const UNREAD: readonly (readonly [reader: RegExp, unread: readonly RegExp[]])[] 
 
 /** What cannot affect a gate, by a part of its command. Gates without a row always run. */
 const UNUSED: Readonly<Record<string, readonly RegExp[]>> = {
-  'lint:clients': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
+  'check -- clients': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
   // The SDKs run the examples of the manual.
-  'test:clients': [...TEST_CODE, DEPLOYMENT, SIMULATORS],
-  'test:steps': [DOCS, ...TEST_CODE, DEPLOYMENT],
-  'test:recipes': [DOCS, TESTS, PAGE_TESTS, BENCHMARKS, DEPLOYMENT, SIMULATORS],
-  'try-init': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS],
-  'test:releases': [...TEST_CODE, DEPLOYMENT, SIMULATORS, /^docs\//],
-  'test:page': [DOCS, TESTS, RECIPES, BENCHMARKS, DEPLOYMENT, OTHER_SDKS],
-  faults: [DOCS, ...TEST_CODE, DEPLOYMENT, OTHER_SDKS],
+  'test -- clients': [...TEST_CODE, DEPLOYMENT, SIMULATORS],
+  'test -- steps': [DOCS, ...TEST_CODE, DEPLOYMENT],
+  'test -- recipes': [DOCS, TESTS, PAGE_TESTS, BENCHMARKS, DEPLOYMENT, SIMULATORS],
+  'try -- init': [DOCS, ...TEST_CODE, DEPLOYMENT, SIMULATORS],
+  'test -- releases': [...TEST_CODE, DEPLOYMENT, SIMULATORS, /^docs\//],
+  'test -- page': [DOCS, TESTS, RECIPES, BENCHMARKS, DEPLOYMENT, OTHER_SDKS],
+  'test -- faults': [DOCS, ...TEST_CODE, DEPLOYMENT, OTHER_SDKS],
 };
 
-const TIER_GATES: Readonly<Record<Tier, string>> = {
-  unit: 'npm test',
-  house: 'test:house',
-  integration: 'test:integration',
-  seeds: 'test:seeds',
-  long: 'test:long',
-};
-
+const gateOf = (tier: Tier): string => `test -- ${tier}`;
 const isIn = (path: string, areas: readonly RegExp[]): boolean => areas.some((area) => area.test(path));
 
 /** Returns the gates that need not run in full, each with the test files that it must run. One without files is left out. */
@@ -66,7 +59,7 @@ export function narrowedGates(changed: readonly string[], graph: ImportGraph, te
   const affected = graph.withImporters([...changed, ...readers]);
   const gates = new Map<string, string[]>();
   for (const [gate, unused] of Object.entries(UNUSED)) if (isAllIn(unused)) gates.set(gate, []);
-  for (const gate of Object.values(TIER_GATES)) gates.set(gate, []);
-  for (const { path, tier } of tests) if (affected.has(path)) gates.get(TIER_GATES[tier])?.push(path);
+  for (const tier of TIERS) gates.set(gateOf(tier), []);
+  for (const { path, tier } of tests) if (affected.has(path)) gates.get(gateOf(tier))?.push(path);
   return gates;
 }

@@ -10,7 +10,7 @@ import { extensionRemarks } from './remarks.ts';
 
 const readers = 'broker/src/core/model/bpmn/';
 
-test('the page is the generated one: `node tools/docs/compatibility.mjs` writes it', () => {
+test('the page is the generated one: `npm run generate -- compatibility` writes it', () => {
   expect(readFileSync(new URL('../../../docs/compatibility.md', import.meta.url), 'utf8')).toBe(compatibilityPage());
 });
 

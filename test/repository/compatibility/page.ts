@@ -1,6 +1,6 @@
 /**
  * Makes the text of the compatibility page: facts from the tables that the broker uses, remarks by
- * hand. `node tools/docs/compatibility.mjs` writes the page, and a test compares it.
+ * hand. `npm run generate -- compatibility` writes the page, and a test compares it.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Aggregator, HitPolicy } from '../../../broker/src/core/dmn/decision-model.ts';
@@ -144,7 +144,7 @@ Clients for Zeebe 8.6 and later work with Millrace. This page lists every RPC, B
 and all known differences from Zeebe 8.6.0. "Zeebe since" is the first version of Zeebe that has something;
 8.2 means "8.2 or earlier".
 
-\`node tools/docs/compatibility.mjs\` generates this page from the code.
+\`npm run generate -- compatibility\` generates this page from the code.
 
 ## Gateway RPCs
 

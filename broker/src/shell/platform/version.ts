@@ -1,4 +1,4 @@
-/** The version of this package. `npm run set-version` writes it. */
+/** The version of this package. `npm run release -- set-version` writes it. */
 import { engineFingerprint } from '../../gen/engine.ts';
 
 /** Version of the broker, as semantic version. */

@@ -1,4 +1,4 @@
-/** `npm run test:steps` tests the step machine of the SDKs from outside; see docs/conformance.md. */
+/** `npm test -- steps` tests the step machine of the SDKs from outside; see docs/conformance.md. */
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { newSeed } from '../../../support/new-seed.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run try-outbox` uses the outbox through real ORMs and drivers, directly and behind PgBouncer. It installs `project` outside
+ * `npm run try -- outbox` uses the outbox through real ORMs and drivers, directly and behind PgBouncer. It installs `project` outside
  * the clone, and needs PostgreSQL, and `pgbouncer` on the PATH.
  */
 import { deepStrictEqual, rejects } from 'node:assert';

@@ -1,1 +1,1 @@
-"""The messages of the contract. `npm run generate:clients` writes the folders below."""
+"""The messages of the contract. `npm run generate -- clients` writes the folders below."""

@@ -1,4 +1,4 @@
-/** What every store of an archive must do. Unit tests run it for folders, `npm run try-archive` for a real S3 server. */
+/** What every store of an archive must do. Unit tests run it for folders, `npm run try -- archive` for a real S3 server. */
 import assert from 'node:assert/strict';
 import type { ArchiveStore } from '../stores/archive-store.ts';
 

@@ -1,4 +1,4 @@
-/** Tests the topic of Kafka with a simulated server that refuses what a real one refuses. `npm run try-exporters` uses a real one. */
+/** Tests the topic of Kafka with a simulated server that refuses what a real one refuses. `npm run try -- exporters` uses a real one. */
 import { expect, test } from 'vitest';
 import type { BrokerBatch } from '../exporter.ts';
 import { type TestBatch, testBatch } from '../test-batch.ts';

@@ -1,4 +1,4 @@
-/** Tests what the exporter sends to OpenSearch. `npm run try-exporters` tries it with a real server. */
+/** Tests what the exporter sends to OpenSearch. `npm run try -- exporters` tries it with a real server. */
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
