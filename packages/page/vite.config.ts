@@ -22,9 +22,22 @@ const withoutEagerFormats: Plugin = {
   },
 };
 
+/** form-js has no setting for the FEEL engine of its templates, so its imports of feelin get our `evaluate` and `unaryTest`. */
+const FORM_FEEL = '\0form-feel';
+const withBrokerFeel: Plugin = {
+  name: 'with-broker-feel',
+  enforce: 'pre',
+  resolveId: (id, importer) => (id === '@bpmn-io/feelin' && importer !== FORM_FEEL ? FORM_FEEL : undefined),
+  load: (id) =>
+    id === FORM_FEEL
+      ? `export { parseExpression, parseUnaryTests } from '@bpmn-io/feelin';
+         export { evaluate, unaryTest } from ${JSON.stringify(join(import.meta.dirname, 'src/parts/form-feel.ts'))};`
+      : undefined,
+};
+
 export default defineConfig({
   root: import.meta.dirname,
-  plugins: [withoutEagerFormats],
+  plugins: [withoutEagerFormats, withBrokerFeel],
   // The builder's own bundle is written after this one.
   resolve: { alias: { '@millrace/bpmn/layout': join(import.meta.dirname, '../bpmn/src/layout.ts') } },
   build: {

@@ -101,6 +101,25 @@ test('a file picker is switched off, and keeps the document that the process has
   expect(await result()).toEqual({ scan: '[{"documentId":"7"}]' });
 });
 
+test('expressions, conditions and texts have the values that they have in a process', async () => {
+  const expressions = {
+    total: 'sum(prices)',
+    middle: 'median([80, 90, 100])',
+    none: 'number("") = null',
+    free: 'list contains([date("2027-01-01")], date(day))',
+    next: 'date(day) + duration("P1D")',
+  };
+  const components = [
+    ...Object.entries(expressions).map(([key, text]) => field('expression', key, { expression: `=${text}`, computeOn: 'change' })),
+    field('textfield', 'difference', { validate: { required: true }, conditional: { hide: '=sum(prices) = 0.3' } }),
+    { type: 'text', text: 'It costs {{sum(prices)}}{{absent}}.' },
+  ];
+  const { page, result } = await openForm(components, '{"prices":[0.1,0.2],"day":"2027-01-01"}');
+  await page.getByText('It costs 0.3.').waitFor();
+  await complete(page);
+  expect(await result()).toMatchObject({ total: '0.3', middle: '90', none: 'true', free: 'true', next: '"2027-01-02"' });
+});
+
 test('on a phone, the first wrong field and the calendar come on the screen', async () => {
   const others = Array.from({ length: 20 }, (_, at) => field('textfield', `line${at}`));
   const day = field('datetime', 'day', { subtype: 'date', dateLabel: 'day' });

@@ -80,7 +80,9 @@ function DeployedForm({ schema: deployed, data: { json, shared }, isSending, com
       element.addEventListener('input', ({ target }) => {
         if (target instanceof HTMLInputElement && target.closest('.fjs-form-field-number')) values.noteTyped(target.value);
       });
-      opened = new viewer.Form({ container: element }) as unknown as Form;
+      // While form-js debounces an input, any rendering puts the former value back into the field.
+      const options = { container: element, debounce: false };
+      opened = new viewer.Form(options) as unknown as Form;
       opened.on('changed', ({ data: changed }) => {
         now = changed;
       });
