@@ -38,6 +38,8 @@ test('the address goes before its service, and that before the environment', () 
 });
 
 test.each([
+  ['host=h require_auth=scram-sha-256', 'cannot enforce require_auth'],
+  ['postgres://h/d?gssencmode=require', "gssencmode is 'require'"],
   ['postgres://h?sslmode=on', "sslmode is 'on'"],
   ['postgres://u:secret/x@h/d', 'write %2F'],
   ['host=a,b,c port=1,2', '2 ports for 3 hosts'],

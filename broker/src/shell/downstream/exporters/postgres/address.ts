@@ -32,6 +32,9 @@ export const KEYWORDS = {
   sslcert: 'PGSSLCERT',
   sslkey: 'PGSSLKEY',
   sslpassword: undefined,
+  require_auth: 'PGREQUIREAUTH',
+  requirepeer: 'PGREQUIREPEER',
+  gssencmode: 'PGGSSENCMODE',
 } as const;
 
 /** `no-verify` is the driver's word for `require`. */
@@ -40,6 +43,7 @@ const WORDS = {
   target_session_attrs: ['any', 'read-write', 'read-only', 'primary', 'standby', 'prefer-standby'],
   channel_binding: ['disable', 'prefer', 'require'],
   sslnegotiation: ['postgres', 'direct'],
+  gssencmode: ['disable', 'prefer'],
 } as const;
 
 export type Settings = Readonly<Partial<Record<keyof typeof KEYWORDS, string>>>;
@@ -82,6 +86,8 @@ export function readPostgresAddress(text: string, environment: NodeJS.ProcessEnv
     const word = settings[keyword];
     if (word !== undefined && !words.includes(word)) return { problem: `${keyword} is '${word}': use one of ${words.join(', ')}` };
   }
+  const unchecked = ['require_auth', 'requirepeer'].find((keyword) => keyword in settings);
+  if (unchecked !== undefined) return { problem: `the broker cannot enforce ${unchecked}: remove it, and use sslmode=verify-full` };
   const hosts = hostsOf(settings);
   if (isProblem(hosts)) return hosts;
   // `ssl=true` asks for TLS, and names no mode.

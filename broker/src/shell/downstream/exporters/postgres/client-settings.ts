@@ -38,7 +38,7 @@ export function clientSettingsOf({ host, hasTls }: Way, settings: Settings): Pos
     application_name: name,
     ssl: hasTls && tlsOf(host, settings),
     sslnegotiation: hasTls && sslnegotiation === 'direct' ? 'direct' : 'postgres',
-    enableChannelBinding: hasTls && settings.channel_binding === 'require',
+    enableChannelBinding: settings.channel_binding === 'require',
     connectionTimeoutMillis: Number(settings.connect_timeout) > 0 ? Number(settings.connect_timeout) * 1_000 : CONNECT_MS_DEFAULT,
     keepAlive: true,
   };

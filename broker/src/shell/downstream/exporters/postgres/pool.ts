@@ -2,6 +2,7 @@
 import Postgres from 'pg';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type PostgresAddress, readPostgresAddress } from './address.ts';
+import { BoundClient } from './bound-client.ts';
 import { clientSettingsOf, type Way, waysOf } from './client-settings.ts';
 import { explainedError, isUnreachable } from './errors.ts';
 import { watchForSilence } from './silence-watch.ts';
@@ -141,6 +142,7 @@ export class PostgresPool {
     if (known !== undefined && (known.totalCount > 0 || known.ending)) return known;
     const pool = new Postgres.Pool({
       ...clientSettingsOf(way, this.#address.settings),
+      Client: BoundClient,
       idleTimeoutMillis: IDLE_MS_MAX,
       ...this.#options.driver,
     });

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import Postgres from 'pg';
 import { systemPlatform } from '../../../platform/platform.ts';
+import { BoundClient } from './bound-client.ts';
 
 /** Time between two looks, in milliseconds. */
 const LOOK_MS = 5_000;
@@ -56,7 +57,7 @@ export function watchForSilence(client: Postgres.PoolClient, settings: () => Pos
 async function askServer(settings: () => Postgres.ClientConfig, pid: number | undefined): Promise<Finding> {
   let client: Postgres.Client | undefined;
   try {
-    client = new Postgres.Client({ ...settings(), connectionTimeoutMillis: SIGN_MS_MAX, query_timeout: SIGN_MS_MAX });
+    client = new BoundClient({ ...settings(), connectionTimeoutMillis: SIGN_MS_MAX, query_timeout: SIGN_MS_MAX });
     client.on('error', () => undefined);
     await client.connect();
     const { rows } = await client.query<{ readonly state: string | null; readonly waits: string | null }>(

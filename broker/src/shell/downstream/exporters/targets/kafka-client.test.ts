@@ -60,3 +60,11 @@ test('each connection with TLS sends its host as the server name, unless that is
   await expect(connections.open()).rejects.toThrow('Cannot connect');
   expect({ connectionCount, names }).toEqual({ connectionCount: 2, names: ['localhost'] });
 });
+
+test.each([
+  [{}, ['SCRAM-SHA-512', 'SCRAM-SHA-256']],
+  [{ tls: 'true' }, ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']],
+  [{ mechanism: 'plain' }, ['PLAIN']],
+])('the password itself is sent only with TLS, or on request: %j', (options, mechanisms) => {
+  expect(readKafkaSettings('test', { brokers: 'kafka:9092', user: 'ada', password: 'secret', ...options })).toMatchObject({ mechanisms });
+});

@@ -4,7 +4,7 @@ import { causesOf } from '../error-text.ts';
 /** By the names that Kafka's protocol gives its errors. */
 const CURES: Readonly<Record<string, string>> = {
   SASL_AUTHENTICATION_FAILED: "correct the options 'user', 'password' and 'mechanism'",
-  UNSUPPORTED_SASL_MECHANISM: "name another one with the option 'mechanism'",
+  UNSUPPORTED_SASL_MECHANISM: "name another one with the option 'mechanism'. Without TLS, PLAIN is used only if it is named",
   ILLEGAL_SASL_STATE: "this port wants no password: remove the option 'user', or name another port",
   TOPIC_AUTHORIZATION_FAILED: 'allow the user to describe, write and read the topic, and to create it if it is missing',
   NOT_ENOUGH_REPLICAS: 'start the brokers of Kafka that are down',

@@ -3,8 +3,8 @@ import { readTlsFiles, type TlsFiles } from './tls-files.ts';
 
 const COMPRESSIONS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 export type Compression = (typeof COMPRESSIONS)[number];
-/** In the order in which they are tried when the option names none. */
-const MECHANISMS = ['PLAIN', 'SCRAM-SHA-512', 'SCRAM-SHA-256'] as const;
+/** In the order in which they are tried when the option names none. PLAIN sends the password itself. */
+const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'] as const;
 const TOPIC = /^[\w.-]{1,249}$/;
 
 export interface KafkaSettings {
@@ -29,7 +29,8 @@ export function readKafkaSettings(name: string, options: Readonly<Record<string,
     throw new Error("the options 'ca', 'cert' and 'key' need TLS: remove tls=false");
   const codec = COMPRESSIONS.find((one) => one === compression);
   if (codec === undefined) throw new Error(`option 'compression' is '${compression}': use one of ${COMPRESSIONS.join(', ')}`);
-  const mechanisms = MECHANISMS.filter((one) => mechanism === undefined || one === mechanism.toUpperCase());
+  const hasTls = tls === 'true' || readTlsFiles(options) !== undefined;
+  const mechanisms = MECHANISMS.filter((one) => (mechanism === undefined ? hasTls || one !== 'PLAIN' : one === mechanism.toUpperCase()));
   if (mechanisms.length === 0) throw new Error(`option 'mechanism' is '${mechanism}': use one of ${MECHANISMS.join(', ').toLowerCase()}`);
   if (mechanism !== undefined && user === undefined) throw new Error("option 'mechanism' needs the options 'user' and 'password'");
   return {
