@@ -141,7 +141,7 @@ spec:
             failureThreshold: 6
           # A broker whose disk is nearly full stays in the Service: workers must reach it, because they free the disk.
           readinessProbe:
-            httpGet: { path: "/health/ready?lowDisk=ok", port: management, scheme: HTTPS }
+            httpGet: { path: /health/ready, port: management, scheme: HTTPS }
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:

@@ -105,19 +105,20 @@ class Backlog {
   }
 }
 
-async function allPass(cluster: TestCluster, probe: string): Promise<void> {
+/** Waits until all brokers are ready, and no health report has the text `absent`. */
+async function allReady(cluster: TestCluster, absent?: string): Promise<void> {
   let failures: readonly string[] = [];
   const failureOf = async (management: string): Promise<readonly string[]> => {
-    const answer = await fetch(`http://${management}${probe}`);
+    const answer = await fetch(`http://${management}/health/ready`);
     const text = await answer.text();
-    return answer.ok ? [] : [text];
+    return answer.ok && (absent === undefined || !text.includes(absent)) ? [] : [text];
   };
   const pass = async (): Promise<boolean> => {
     await pause(REFUSED_PAUSE_MS);
     failures = (await Promise.all(cluster.brokers.map(({ management }) => failureOf(management)))).flat();
     return failures.length === 0;
   };
-  await until(pass, PHASE_MS_MAX, () => `${probe} to pass, but it says ${failures.join()}`);
+  await until(pass, PHASE_MS_MAX, () => `ready brokers, but one says ${failures.join()}`);
 }
 
 async function fillAgainAndAgain(cluster: TestCluster, disks: readonly SmallDisk[], rounds: number): Promise<RowResult> {
@@ -128,12 +129,12 @@ async function fillAgainAndAgain(cluster: TestCluster, disks: readonly SmallDisk
   for (let round = 0; round < rounds; round++) {
     counts.push(await backlog.fill());
     const whileFull = free();
-    await allPass(cluster, '/health/ready?lowDisk=ok');
+    await allReady(cluster);
     await Promise.all(cluster.nodes.map((node) => (round % 2 === 0 ? cluster.kill(node) : cluster.stopBroker(node))));
     await cluster.startAll();
-    await allPass(cluster, '/health/ready?lowDisk=ok');
+    await allReady(cluster);
     const returnedMs = performance.now();
-    await backlog.workOff(() => allPass(cluster, '/health/ready'));
+    await backlog.workOff(() => allReady(cluster, 'nearly full'));
     longestPauseMs = Math.max(longestPauseMs, performance.now() - returnedMs);
     console.log(`round ${round + 1}: ${counts.at(-1)} jobs left ${whileFull} free; after they ran, ${free()}`);
   }

@@ -20,6 +20,9 @@ async function start(): Promise<{ client: ReturnType<typeof createClient>; fill(
     onTestFinished(() => room.mockRestore());
     await expect.poll(() => cluster.brokers[0]?.partitions.some((one) => one.status().health === 'healthy'), { timeout }).toBe(false);
     await expect(client.enqueue('child', { n: 0 })).rejects.toThrow('nearly full');
+    // A load balancer must keep sending the workers that free the space.
+    const health = await fetch(`http://${cluster.brokers[0]?.managementAddress}/health/ready`);
+    expect([health.status, await health.text()]).toEqual([200, expect.stringContaining('nearly full')]);
   };
   return { client, fill };
 }

@@ -8,8 +8,6 @@ export interface HealthComponent {
   readonly isDead?: boolean;
   /** Whether the broker is ready without it. */
   readonly isOptional?: boolean;
-  /** Whether a nearly full disk is all that is wrong. */
-  readonly isLowOnDisk?: boolean;
   /** Why it is not healthy. Empty when it is. */
   readonly reason: string;
   /** Since when an exporter's target has everything. Null: since the first start. Undefined: nobody knows. */

@@ -84,12 +84,6 @@ test('health says 200 or 503 and names the component', async () => {
   expect((await fetch(`${young.url}/health/ready`)).status).toBe(503);
 });
 
-test('a nearly full disk makes a broker unready, unless the probe allows it', async () => {
-  const { url } = await start({ components: () => [{ name: 'partition 1', healthy: false, isLowOnDisk: true, reason: 'nearly full' }] });
-  const statuses = ['', '?lowDisk=ok', '?lowDisk=yes'].map(async (query) => (await fetch(`${url}/health/ready${query}`)).status);
-  expect(await Promise.all(statuses)).toEqual([503, 200, 400]);
-});
-
 test('numbers of a partition that only grow are counters, and have no gauges', async () => {
   const { url } = await start({ partitionMetrics: () => ({ commands: 7, syncMilliseconds: 1500, diskFull: 1 }) });
   const text = await (await fetch(`${url}/metrics`)).text();

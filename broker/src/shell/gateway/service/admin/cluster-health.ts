@@ -40,7 +40,7 @@ function ownReplicas({ replicas }: Member, cluster: LocalClusterView): readonly 
       name,
       healthy: status.health === 'healthy',
       isDead: status.health === 'dead' && status.needsCopy !== true,
-      isLowOnDisk,
+      isOptional: isLowOnDisk,
       reason: status.reason,
     };
   });
