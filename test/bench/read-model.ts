@@ -51,13 +51,13 @@ const ORIGINALS = 1_000;
 const IN_FLIGHT = 64;
 const WARM_UP_INSTANCES = 5_000;
 /**
- * Each question is first asked so often, and the web page opened so often, without a measurement: a new broker and a
+ * Each query is first asked so often, and the web page opened so often, without a measurement: a new broker and a
  * new browser compile their code meanwhile.
  */
-const WARM_UP_QUESTIONS = 50;
+const WARM_UP_QUERIES = 50;
 const WARM_UP_VIEWS = 3;
-/** Each question is asked so often. */
-const QUESTIONS = 200;
+/** Each query is asked so often. */
+const QUERIES = 200;
 /** The web page is opened so often. */
 const VIEWS = 30;
 /** Time between two looks for a new instance, ms. */
@@ -153,8 +153,8 @@ function measureFreshness(): Promise<void> {
   });
 }
 
-/** The questions of people: `index` makes each different. */
-const questions: Readonly<Record<string, (index: number) => readonly [collection: string, search: object]>> = {
+/** The queries of people: `index` makes each different. */
+const queries: Readonly<Record<string, (index: number) => readonly [collection: string, search: object]>> = {
   'newest first': () => ['process-instances', { sort: [{ field: 'startDate', order: 'DESC' }], page: { limit: 50 } }],
   'running, oldest first': () => [
     'process-instances',
@@ -185,7 +185,7 @@ async function fill(folder: string): Promise<void> {
   await copyInstances(folder, copies);
 }
 
-async function measureSearch(asked: typeof questions): Promise<void> {
+async function measureSearch(asked: typeof queries): Promise<void> {
   const temporary = flags.data === '' ? mkdtempSync(join(tmpdir(), 'millrace-bench-')) : undefined;
   const folder = temporary === undefined ? `${flags.data}${OTHER_PROGRAM === undefined ? '' : '-other'}` : join(temporary, 'data');
   if (!existsSync(folder) || readdirSync(folder).length === 0) {
@@ -197,15 +197,15 @@ async function measureSearch(asked: typeof questions): Promise<void> {
   const full = await startBrokerProcess(folder, ['--rest-port', '0', '--keep', '3650d,100GB']);
   const again = await Load.open(full, false);
   const rest = await restOf(again);
-  for (const [name, question] of Object.entries(asked)) {
+  for (const [name, query] of Object.entries(asked)) {
     const took: number[] = [];
     let found = 0;
-    for (let index = 1; index <= WARM_UP_QUESTIONS + QUESTIONS; index++) {
-      const [collection, search] = question(index);
+    for (let index = 1; index <= WARM_UP_QUERIES + QUERIES; index++) {
+      const [collection, search] = query(index);
       const startedMs = performance.now();
       const answer = await fetch(`${rest}/${collection}/search`, { method: 'POST', body: JSON.stringify(search) });
       const { page } = (await answer.json()) as { readonly page: { readonly totalItems: number } };
-      if (index > WARM_UP_QUESTIONS) took.push(performance.now() - startedMs);
+      if (index > WARM_UP_QUERIES) took.push(performance.now() - startedMs);
       found = page.totalItems;
     }
     if (name === 'newest first' && found === 0)
@@ -274,7 +274,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   thread: measureThread,
   fresh: measureFreshness,
   sums: measureSums,
-  search: () => measureSearch(questions),
+  search: () => measureSearch(queries),
   view: () => measureSearch({}),
   frames: measureFrames,
   kills: measureKills,

@@ -31,7 +31,7 @@ export interface Broker {
   readonly restAddress: string;
   /** The partitions, for tests and tools in the same process. */
   readonly partitions: readonly Partition[];
-  /** Answers questions about instances. Undefined with `--read-model off`. */
+  /** Answers queries about instances. Undefined with `--read-model off`. */
   readonly readModel: ReadModel | undefined;
   /**
    * Stops the broker: ends open calls, writes everything to disk and releases the data folder. A

@@ -65,7 +65,7 @@ export async function defineProgram(argv: readonly string[], outcome: { code: nu
 /** The commands that call a gateway. */
 interface ClientCommands {
   readonly rpcCommands: readonly RpcCommand[];
-  readonly questionCommands: readonly ClientCommand[];
+  readonly queryCommands: readonly ClientCommand[];
   readonly adminCommands: readonly ClientCommand[];
   readonly clustersCommands: readonly ClientCommand[];
 }
@@ -79,14 +79,14 @@ async function loadClientCommands(argv: readonly string[]): Promise<ClientComman
       argv[0] ?? '',
     )
   )
-    return { rpcCommands: [], questionCommands: [], adminCommands: [], clustersCommands: [] };
-  const [{ rpcCommands }, { questionCommands }, { adminCommands }, { clustersCommands }] = await Promise.all([
+    return { rpcCommands: [], queryCommands: [], adminCommands: [], clustersCommands: [] };
+  const [{ rpcCommands }, { queryCommands }, { adminCommands }, { clustersCommands }] = await Promise.all([
     import('./rpc-commands.ts'),
     import('./queries/query-commands.ts'),
     import('./admin-commands.ts'),
     import('./clusters/clusters-commands.ts'),
   ]);
-  return { rpcCommands, questionCommands, adminCommands, clustersCommands };
+  return { rpcCommands, queryCommands, adminCommands, clustersCommands };
 }
 
 function exitCodeOf(error: unknown): number {
@@ -356,7 +356,7 @@ broker can use. Run it while the machine does nothing else.`,
 }
 
 function addClients(program: Command, outcome: { code: number }, commands: ClientCommands): void {
-  const { rpcCommands, questionCommands, adminCommands, clustersCommands } = commands;
+  const { rpcCommands, queryCommands, adminCommands, clustersCommands } = commands;
   const connected = (name: string, description: string, parent = program): Command =>
     parent
       .command(name, { isDefault: name === 'list' })
@@ -381,7 +381,7 @@ function addClients(program: Command, outcome: { code: number }, commands: Clien
     });
   addWorker(connected('worker', 'run a shell command per job, or with --http serve the HTTP tasks of models'));
   addMcp(program);
-  for (const command of questionCommands) addClientCommand(connected(command.name, command.description), command, outcome);
+  for (const command of queryCommands) addClientCommand(connected(command.name, command.description), command, outcome);
   const admin = program.command('admin').description('change partitions, their replicas and exporters, while the brokers run');
   for (const command of adminCommands) addClientCommand(connected(command.name, command.description, admin), command, outcome);
   addExporter(admin);

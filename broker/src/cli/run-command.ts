@@ -3,7 +3,7 @@ import type { ClientOptions } from '@millrace/client';
 import { checkOptions } from './bulk-options.ts';
 import { UsageError } from './exit.ts';
 import { collectOutput } from './output.ts';
-import { questionCommands } from './queries/query-commands.ts';
+import { queryCommands } from './queries/query-commands.ts';
 import type { CommandOptions } from './rpc-command.ts';
 import { rpcCommands } from './rpc-commands.ts';
 import { printRpc, withClient } from './with-client.ts';
@@ -37,14 +37,14 @@ export async function runCommand(request: CommandRequest, connection: Omit<Clien
 }
 
 async function run(request: CommandRequest, { addresses, ...clientOptions }: ClientOptions): Promise<boolean> {
-  const question = questionCommands.find(({ name }) => name === request.name);
+  const query = queryCommands.find(({ name }) => name === request.name);
   const rpc = rpcCommands.find(({ name }) => name === request.name);
-  if (question?.isBulk === true) checkOptions(question, request.options ?? {});
+  if (query?.isBulk === true) checkOptions(query, request.options ?? {});
   const call = { clientOptions, positional: request.arguments ?? [], options: optionsOf(request), json: request.json === true };
   return await withClient(
     addresses?.join(','),
     async (client) => {
-      if (question !== undefined) return await question.run({ ...call, client });
+      if (query !== undefined) return await query.run({ ...call, client });
       if (rpc === undefined) throw new UsageError(`'${request.name}' is not a command that calls a gateway`);
       await printRpc(rpc, { ...call, client });
       return true;

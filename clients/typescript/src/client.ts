@@ -42,10 +42,10 @@ import { createMessageCommands, type MessageCommands } from './processes/message
 import { createResourceCommands, type ResourceCommands } from './processes/resource-commands.ts';
 import { createUserTaskCommands, type UserTaskCommands } from './processes/user-task-commands.ts';
 import { type Erasure, type ErasureRequest, erase } from './queries/erasure.ts';
-import { createQuestions, type Questions } from './queries/queries.ts';
+import { createQueries, type Queries } from './queries/queries.ts';
 import { type ReferencedObjects, referencedObjects } from './queries/referenced-objects.ts';
 import { RestAddress } from './queries/rest-address.ts';
-import { type RestSettings, withQuestionDefaults } from './queries/rest-calls.ts';
+import { type RestSettings, withQueryDefaults } from './queries/rest-calls.ts';
 import { enqueueCalls } from './runs/enqueue-calls.ts';
 import type { EnqueueCommands } from './runs/job-definition.ts';
 import { runCalls } from './runs/run-calls.ts';
@@ -77,7 +77,7 @@ export interface Client
     SuspensionCommands,
     LimitCommands,
     WorkerCommands,
-    Questions {
+    Queries {
   /** The gateways of the client, host:port. */
   readonly addresses: readonly string[];
   /** Tenant of requests that name none; '' is the default tenant of the cluster. */
@@ -254,7 +254,7 @@ function clientOver(
   const client: Client = {
     ...shared,
     api,
-    ...createQuestions(rest),
+    ...createQueries(rest),
     ...enqueueCalls(transport),
     ...withCheckedRequests({
       ...createInstanceCommands(transport, unchecked),
@@ -280,7 +280,7 @@ function clientOver(
     clusterIdentity: async () => (await transport.unary(AdminService.getClusterIdentity, {}, { idempotent: true })).identity || undefined,
     with(defaults) {
       checkNames('options of a call', defaults, CALL_OPTION_NAMES);
-      return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);
+      return clientOver(withCallDefaults(transport, defaults), withQueryDefaults(rest, defaults), shared);
     },
   };
   return shared.codec?.wrapClient(client) ?? client;

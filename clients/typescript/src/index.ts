@@ -123,14 +123,14 @@ export type {
   UserTask,
   Variable,
 } from './queries/items.ts';
-export type { Collection, InstanceFilter, Questions, Searchable } from './queries/queries.ts';
+export type { Collection, InstanceFilter, Queries, Searchable } from './queries/queries.ts';
 export type { ReferencedObjects } from './queries/referenced-objects.ts';
 export type {
   Comparison,
   FieldFilter,
   Freshness,
   MissingCluster,
-  QuestionOptions,
+  QueryOptions,
   SearchPage,
   SearchRequest,
   SearchResult,

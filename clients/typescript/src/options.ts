@@ -58,7 +58,7 @@ export interface ClientOptions {
    */
   readonly addresses?: readonly string[] | undefined;
   /**
-   * Address of the REST API, which answers questions about instances: 'http://host:port', with or
+   * Address of the REST API, which answers queries about instances: 'http://host:port', with or
    * without '/v2'. Default: the gateway says it; if it does not, port 8080 on the host of the gateway.
    */
   readonly restAddress?: string | undefined;

@@ -1,4 +1,4 @@
-/** Asks questions and sends commands to the broker that served the page. */
+/** Sends queries and commands to the broker that served the page. */
 
 import { decodeStoredXml } from '../../../broker/src/core/model/xml/xml-encoding.ts';
 import { withoutCommand } from '../../../broker/src/core/protocol/legacy-texts.ts';
@@ -41,7 +41,7 @@ export class NoConnection extends Error {
   override readonly name = 'NoConnection';
 }
 
-/** Where the commands of this page were written, by partition. Questions wait until the history has them. */
+/** Where the commands of this page were written, by partition. Queries wait until the history has them. */
 const written = new Map<string, bigint>();
 
 /** The page shows each place of a moved instance by itself, with links between them. */
@@ -86,22 +86,22 @@ async function refusalOf(response: Response): Promise<Refusal> {
 /** Status of an answer that did not reach the position of an earlier command in time. */
 const LATE = 504;
 
-/** A question that waits for its answer. */
+/** A query that waits for its answer. */
 interface Asked {
-  readonly question: { readonly kind: 'search' | 'statistics'; readonly name: string; readonly about: object };
+  readonly query: { readonly kind: 'search' | 'statistics'; readonly name: string; readonly about: object };
   resolve(answer: Freshness): void;
   reject(problem: unknown): void;
 }
 
-/** What the broker answers to one of several questions. */
+/** What the broker answers to one of several queries. */
 type Answered = Freshness & { readonly problem?: { readonly status: number; readonly detail: string } };
 
-/** Questions of this moment. They go out together, because each request keeps the browser busy for 6 ms. */
+/** Queries of this moment. They go out together, because each request keeps the browser busy for 6 ms. */
 let asked: Asked[] = [];
 
 function ask<T extends Freshness>(kind: 'search' | 'statistics', name: string, about: object): Promise<T> {
   return new Promise<Freshness>((resolve, reject) => {
-    if (asked.push({ question: { kind, name, about }, resolve, reject }) === 1) queueMicrotask(() => void answerAll());
+    if (asked.push({ query: { kind, name, about }, resolve, reject }) === 1) queueMicrotask(() => void answerAll());
   }) as Promise<T>;
 }
 
@@ -109,7 +109,7 @@ async function answerAll(): Promise<void> {
   const all = asked;
   asked = [];
   try {
-    const answers = await answersTo(all.map(({ question }) => question));
+    const answers = await answersTo(all.map(({ query }) => query));
     for (const [index, { resolve, reject }] of all.entries()) {
       const answer = answers[index] as Answered;
       if (answer.problem !== undefined) reject(new Refusal(answer.problem.detail));
@@ -123,18 +123,18 @@ async function answerAll(): Promise<void> {
   }
 }
 
-async function answersTo(questions: readonly Asked['question'][]): Promise<readonly Answered[]> {
+async function answersTo(queries: readonly Asked['query'][]): Promise<readonly Answered[]> {
   const after = [...written];
   const header = after.map((entry) => entry.join('=')).join(',');
-  const answers = await answersAfter(header, questions);
-  if (header !== '' && answers.some(({ problem }) => problem?.status === LATE)) return answersAfter('', questions);
+  const answers = await answersAfter(header, queries);
+  if (header !== '' && answers.some(({ problem }) => problem?.status === LATE)) return answersAfter('', queries);
   for (const [partition, position] of after) if (written.get(partition) === position) written.delete(partition);
   return answers;
 }
 
-async function answersAfter(positions: string, questions: readonly Asked['question'][]): Promise<readonly Answered[]> {
+async function answersAfter(positions: string, queries: readonly Asked['query'][]): Promise<readonly Answered[]> {
   const headers = positions === '' ? {} : { 'millrace-after': positions };
-  const response = await send('POST', '/millrace/v1/questions', { questions }, headers);
+  const response = await send('POST', '/millrace/v1/questions', { questions: queries }, headers);
   if (!response.ok) throw await refusalOf(response);
   return ((await response.json()) as { readonly answers: readonly Answered[] }).answers;
 }
@@ -186,7 +186,7 @@ export async function signOut(): Promise<void> {
   location.assign(String(next));
 }
 
-/** Reads the answer to a question that has only an address. */
+/** Reads the answer to a query that has only an address. */
 export async function read<T>(path: string, parse: (text: string) => unknown = JSON.parse): Promise<T> {
   const response = await send('GET', path, undefined, {});
   if (!response.ok) throw await refusalOf(response);

@@ -8,7 +8,7 @@ import { noteMissing, noteUnreached } from './fleet.ts';
 /** Counts up when answers can have changed. */
 export const changes = signal(0);
 
-/** How many changes of many runs this page is sending. The broker reads their runs where it answers the questions of views. */
+/** How many changes of many runs this page is sending. The broker reads their runs where it answers the queries of views. */
 export const bulkChangesUnderWay = signal(0);
 
 interface Connection {
@@ -61,7 +61,7 @@ function listen(): void {
     changes.value++;
   });
   events.addEventListener('error', () => {
-    // A closed one got an answer, such as that there is no history. Questions get the reason, too.
+    // A closed one got an answer, such as that there is no history. Queries get the reason, too.
     if (events?.readyState !== EventSource.CLOSED) noteLost();
   });
 }

@@ -1,4 +1,4 @@
-/** Turns the filters in the address into a question about instances. */
+/** Turns the filters in the address into a query about instances. */
 
 import { namesOfRun } from '../../../broker/src/core/protocol/job-definition.ts';
 import type { Query } from './address.ts';

@@ -4,7 +4,7 @@ import { link } from './address.ts';
 import { type Item, ownCommand, read, search } from './api.ts';
 import { failedAmong } from './runs/queries.ts';
 
-/** Schedules in a page. Each takes one of the 50 questions that a request can have. */
+/** Schedules in a page. Each takes one of the 50 queries that a request can have. */
 const PAGE_SIZE = 25;
 
 export interface Schedule {

@@ -1,13 +1,13 @@
-/** Keeps the answer to a question up to date while a view shows it. */
+/** Keeps the answer to a query up to date while a view shows it. */
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { NoConnection } from './api.ts';
 import { bulkChangesUnderWay, changes } from './connection.ts';
 
-/** Shortest time from one answer to the next question, ms. A slow question is asked less often. */
+/** Shortest time from one answer to the next query, ms. A slow query is asked less often. */
 const PAUSE_MIN_MS = 500;
-/** Part of the time that a question may take from the broker: 1 of 3. */
+/** Part of the time that a query may take from the broker: 1 of 3. */
 const PAUSE_FACTOR = 2;
-/** The same during a change of many runs, for which the questions of a view would leave little time, and the longest such pause, ms. */
+/** The same during a change of many runs, for which the queries of a view would leave little time, and the longest such pause, ms. */
 const BULK_PAUSE_FACTOR = 50;
 const BULK_PAUSE_MS_MAX = 60_000;
 
@@ -16,7 +16,7 @@ export interface Answer<T> {
   readonly value: T | undefined;
   /** Why there is none. */
   readonly problem: string | undefined;
-  /** The latest value, also after a question has failed. For views with a form, which must not lose what was typed. */
+  /** The latest value, also after a query has failed. For views with a form, which must not lose what was typed. */
   readonly known?: T | undefined;
 }
 

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import knownDifferences from './known-differences.json' with { type: 'json' };
-import { questions } from './models.ts';
+import { queries } from './models.ts';
 import { answerOurs, outcomeOf, readTable } from './outcome.ts';
 import { record } from './record.ts';
 
@@ -16,13 +16,13 @@ const table = new Map(readTable().map((row) => [row.name, row]));
 const known = new Map<string, string>(Object.entries(knownDifferences));
 
 /** Models whose outcome differs, with both outcomes. */
-const differing = questions
-  .map((question) => ({ name: question.name, theirs: outcomeOf(table.get(question.name)), ours: outcomeOf(answerOurs(question)) }))
+const differing = queries
+  .map((query) => ({ name: query.name, theirs: outcomeOf(table.get(query.name)), ours: outcomeOf(answerOurs(query)) }))
   .filter(({ theirs, ours }) => !isDeepStrictEqual(theirs, ours));
 
 describe('DMN against Zeebe 8.6', () => {
   test('the table has every model once', () => {
-    expect([...table.keys()]).toEqual(questions.map(({ name }) => name));
+    expect([...table.keys()]).toEqual(queries.map(({ name }) => name));
   });
 
   test('ours comes to the same, except where it is known not to', () => {

@@ -9,9 +9,9 @@ import type { FeelClock } from '../../../broker/src/core/feel/expression.ts';
 import { fromJson } from '../../../broker/src/core/feel/json.ts';
 import { isContext } from '../../../broker/src/core/feel/value.ts';
 import { problemText } from '../../../broker/src/core/model/problem.ts';
-import type { Question } from './models/question.ts';
+import type { Query } from './models/query.ts';
 
-/** The answer to one question; `failed` is the id of the decision that failed, or empty. */
+/** The answer to one query; `failed` is the id of the decision that failed, or empty. */
 export interface Answer {
   readonly output: string;
   readonly failed: string;
@@ -70,8 +70,8 @@ function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Reads a model and answers its questions with ours. */
-export function answerOurs({ name, xml, asked }: Question): Row {
+/** Reads a model and answers its queries with ours. */
+export function answerOurs({ name, xml, asked }: Query): Row {
   const model = readDmn(xml);
   if ('problems' in model) return { name, refused: problemText('model.dmn', model.problems), answers: [] };
   const answers = asked.map(([id, json]): Answer => {

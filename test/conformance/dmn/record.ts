@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import type { EvaluateDecisionResponse, GatewayClient } from '@millrace/proto/gateway';
 import type { DecisionType } from '../../../broker/src/core/dmn/decision-model.ts';
 import { ask, openGateway } from '../runner/gateway.ts';
-import { questions } from './models.ts';
+import { queries } from './models.ts';
 import { type Answer, type Row, tableUrl } from './outcome.ts';
 
 const decisionTypes: readonly DecisionType[] = ['DECISION_TABLE', 'LITERAL_EXPRESSION', 'CONTEXT', 'LIST', 'RELATION', 'INVOCATION'];
@@ -66,7 +66,7 @@ function withoutNothing(name: string, value: unknown): unknown {
 export async function record(address: string): Promise<void> {
   const client = openGateway(address);
   const rows: Row[] = [];
-  for (const { name, xml, asked } of questions) {
+  for (const { name, xml, asked } of queries) {
     const keys = await deploy(client, `${rows.length}.dmn`, xml);
     if (typeof keys === 'string') {
       rows.push({ name, refused: keys.split('\n').slice(1).join(' ').slice(0, 300), answers: [] });

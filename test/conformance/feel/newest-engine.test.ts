@@ -6,28 +6,28 @@ import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import recorded from './newest-answers.json' with { type: 'json' };
 import { answerNewest, answerOurs } from './newest-engine.ts';
-import { drawQuestion, type Question } from './random-expression.ts';
-import { writtenQuestions } from './written-questions.ts';
+import { drawQuery, type Query } from './random-expression.ts';
+import { writtenQueries } from './written-queries.ts';
 
-/** Drawn questions whose answers are recorded. */
+/** Drawn queries whose answers are recorded. */
 const recordedSeeds = 1_500;
 /** Time for asking the engine itself, in milliseconds. */
 const liveTimeoutMs = 3_600_000;
 
 const { FEEL_ENGINE, FROM = '1', SEEDS = '1000' } = process.env;
-const drawn = (from: number, count: number): readonly Question[] => Array.from({ length: count }, (_, i) => drawQuestion(from + i));
-const sample = [...writtenQuestions, ...drawn(1, recordedSeeds)];
+const drawn = (from: number, count: number): readonly Query[] => Array.from({ length: count }, (_, i) => drawQuery(from + i));
+const sample = [...writtenQueries, ...drawn(1, recordedSeeds)];
 
 interface Difference {
-  readonly question: Question;
+  readonly query: Query;
   readonly newest: string;
   readonly ours: string;
 }
 
 /** Where the newest engine refuses an expression or breaks off, ours may have an answer. */
-function differences(questions: readonly Question[], answers: readonly string[]): readonly Difference[] {
-  return questions
-    .map((question, i) => ({ question, newest: answers[i] ?? 'no answer', ours: answerOurs(question) }))
+function differences(queries: readonly Query[], answers: readonly string[]): readonly Difference[] {
+  return queries
+    .map((query, i) => ({ query, newest: answers[i] ?? 'no answer', ours: answerOurs(query) }))
     .filter(({ newest, ours }) => newest !== ours && newest !== 'not accepted' && newest !== 'not evaluated');
 }
 
@@ -41,12 +41,12 @@ test.runIf(FEEL_ENGINE === 'record')('record the answers anew', { timeout: liveT
   );
 });
 
-test.runIf(FEEL_ENGINE === 'compare')('ours answers new questions as the engine does', { timeout: liveTimeoutMs }, async () => {
-  const questions = drawn(Number(FROM), Number(SEEDS));
-  expect(differences(questions, await answerNewest(questions))).toEqual([]);
+test.runIf(FEEL_ENGINE === 'compare')('ours answers new queries as the engine does', { timeout: liveTimeoutMs }, async () => {
+  const queries = drawn(Number(FROM), Number(SEEDS));
+  expect(differences(queries, await answerNewest(queries))).toEqual([]);
 });
 
-test.runIf(FEEL_ENGINE === undefined)('the recorded answers are those of these questions', () => {
+test.runIf(FEEL_ENGINE === undefined)('the recorded answers are those of these queries', () => {
   expect(recorded.answers.map(([of]) => of)).toEqual(sample.map(({ of }) => of));
 });
 

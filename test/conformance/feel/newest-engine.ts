@@ -10,7 +10,7 @@ import { compileExpression, compileUnaryTests, type FeelClock } from '../../../b
 import { fromJson } from '../../../broker/src/core/feel/json.ts';
 import { isContext } from '../../../broker/src/core/feel/value.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import type { Question } from './random-expression.ts';
+import type { Query } from './random-expression.ts';
 import { valueText } from './value-text.ts';
 
 const folder = fileURLToPath(new URL('./engine/', import.meta.url));
@@ -20,7 +20,7 @@ const libraries = fileURLToPath(new URL('../../../node_modules/.cache/feel-engin
 const clock: FeelClock = { nowMs: 1_700_000_000_000, zone: 'Europe/Berlin', random: () => 0.5 };
 
 /** Our result, in the notation of value-text.ts. */
-export function answerOurs({ of, variables, input }: Question): string {
+export function answerOurs({ of, variables, input }: Query): string {
   const compiled = input === undefined ? compileExpression(of) : compileUnaryTests(of);
   if (isProblem(compiled)) return 'not accepted';
   const scope = fromJson(JSON.stringify(input === undefined ? variables : { ...variables, '?': input }));
@@ -28,8 +28,8 @@ export function answerOurs({ of, variables, input }: Question): string {
   return isProblem(evaluation) ? 'not evaluated' : valueText(evaluation.value);
 }
 
-/** What the newest engine makes of questions, in their order. Needs Java 25 and Maven. */
-export async function answerNewest(questions: readonly Question[]): Promise<readonly string[]> {
+/** What the newest engine makes of queries, in their order. Needs Java 25 and Maven. */
+export async function answerNewest(queries: readonly Query[]): Promise<readonly string[]> {
   if (!existsSync(libraries)) {
     const copied = spawnSync('mvn', ['-q', '-B', 'dependency:copy-dependencies', `-DoutputDirectory=${libraries}`], {
       cwd: folder,
@@ -42,8 +42,8 @@ export async function answerNewest(questions: readonly Question[]): Promise<read
   const answers: string[] = [];
   createInterface({ input: java.stdout }).on('line', (line) => answers.push(JSON.parse(line) as string));
   java.stdin.write(`${JSON.stringify({ nowMs: clock.nowMs, zone: clock.zone })}\n`);
-  java.stdin.end(questions.map((question) => `${JSON.stringify(question)}\n`).join(''));
+  java.stdin.end(queries.map((query) => `${JSON.stringify(query)}\n`).join(''));
   await new Promise((resolve, reject) => java.on('close', resolve).on('error', reject));
-  if (answers.length !== questions.length) throw new Error(`The FEEL engine ended after ${answers.length} of ${questions.length} answers`);
+  if (answers.length !== queries.length) throw new Error(`The FEEL engine ended after ${answers.length} of ${queries.length} answers`);
   return answers;
 }

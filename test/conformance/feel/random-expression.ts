@@ -9,7 +9,7 @@ import { chance, pick, weighted } from '../../simulation/fuzz/choice.ts';
 import { type Kind, type Signature, signatures } from './signatures.ts';
 
 /** An expression to evaluate; with an input it is an input entry of a decision table. */
-export interface Question {
+export interface Query {
   readonly of: string;
   readonly variables: Readonly<Record<string, unknown>>;
   readonly input?: unknown;
@@ -352,8 +352,8 @@ const inputs: readonly (readonly [Kind, readonly unknown[]])[] = [
   ['truth', [true, false]],
 ];
 
-/** The question of a seed, the same on every machine. */
-export function drawQuestion(seed: number): Question {
+/** The query of a seed, the same on every machine. */
+export function drawQuery(seed: number): Query {
   const random = createSeededRandom(seed);
   const draw = new Draw(random);
   const variables = {

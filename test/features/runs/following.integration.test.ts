@@ -334,7 +334,7 @@ describe('one broker', () => {
     await until(() => removed(resumed).includes(later.key));
   });
 
-  test('watches that share their questions each get the ends of their own filter, of single runs and of a burst', async () => {
+  test('watches that share their queries each get the ends of their own filter, of single runs and of a burst', async () => {
     const client = open();
     const job = ['left', 'right'];
     const filters = [{ job: 'left' }, { job, tags: ['a', 'b'] }, { job, queue: 'slow' }, { job, state: 'canceled' }] as const;
@@ -371,7 +371,7 @@ describe('one broker', () => {
         await until(() => busy.at(-1)?.key === key);
       }
     };
-    // The watches have the questions of their start behind them after these. Ids spread the runs.
+    // The watches have the queries of their start behind them after these. Ids spread the runs.
     await change('abcdefghij');
     const asked = vi.spyOn(RunHistory.prototype, 'searchIn');
     onTestFinished(() => asked.mockRestore());

@@ -55,7 +55,7 @@ const copyToEveryCluster = around<'MESSAGE', 'PUBLISH'>(messageCommands, 'PUBLIS
 
 const noMessage = (): undefined => undefined;
 
-/** An instance of another cluster that begins to wait after the question never gets the message. */
+/** An instance of another cluster that begins to wait after the query never gets the message. */
 const askEachThenKeep = around<'MESSAGE_SUBSCRIPTION', 'CREATE'>(messageSubscriptionCommands, 'CREATE', (p, command, sound) =>
   command.value.pairing === 0 ? sound(p, command) : withMethod(p.state.messages, 'oldestFor', noMessage, () => sound(p, command)),
 );

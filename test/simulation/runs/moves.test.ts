@@ -4,7 +4,7 @@ import { CountRunsRequest, ListRunsRequest, RunsService } from '@millrace/proto/
 import { expect, test } from 'vitest';
 import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import type { QuestionProblem } from '../../../broker/src/shell/downstream/read-model/queries.ts';
+import type { QueryProblem } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { moveInstance } from '../../../broker/src/shell/gateway/service/commands/move-instance.ts';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/context/gateway-context.ts';
 import { submitCommand } from '../../../broker/src/shell/gateway/service/context/submit.ts';
@@ -42,13 +42,13 @@ test.each(['list', 'count'] as const)('a %s has a run once while it moves', { ti
     if (isProblem(there)) throw new Error(there.problem);
 
     const ask = history.ask.bind(history);
-    history.ask = async (question, options) => {
+    history.ask = async (query, options) => {
       history.ask = ask;
-      const target = await ask(question, { ...options, partitions: [first] });
+      const target = await ask(query, { ...options, partitions: [first] });
       await move(there.movedKey, first);
       await client.pause(100);
-      const source = await ask(question, { ...options, partitions: [second] });
-      if (isProblem<QuestionProblem>(target) || isProblem<QuestionProblem>(source)) throw new Error('the history does not answer');
+      const source = await ask(query, { ...options, partitions: [second] });
+      if (isProblem<QueryProblem>(target) || isProblem<QueryProblem>(source)) throw new Error('the history does not answer');
       return { ...source, answers: [...target.answers, ...source.answers] };
     };
     await client.pause(3_000);

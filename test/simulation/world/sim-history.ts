@@ -4,14 +4,9 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnswerSource, Gathered } from '../../../broker/src/shell/downstream/read-model/answer-source.ts';
 import { SqlDatabase } from '../../../broker/src/shell/downstream/read-model/database.ts';
 import { MergedReadModel } from '../../../broker/src/shell/downstream/read-model/merged-read-model.ts';
-import { PartitionQuestions } from '../../../broker/src/shell/downstream/read-model/queries/partition-queries.ts';
-import type { Answers, Question } from '../../../broker/src/shell/downstream/read-model/queries/thread-messages.ts';
-import type {
-  Freshness,
-  PositionToken,
-  QuestionOptions,
-  QuestionProblem,
-} from '../../../broker/src/shell/downstream/read-model/queries.ts';
+import { PartitionQueries } from '../../../broker/src/shell/downstream/read-model/queries/partition-queries.ts';
+import type { Answers, Query } from '../../../broker/src/shell/downstream/read-model/queries/thread-messages.ts';
+import type { Freshness, PositionToken, QueryOptions, QueryProblem } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { ReadModelWriter } from '../../../broker/src/shell/downstream/read-model/read-model-writer.ts';
 import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import type { ExportSource } from '../../../broker/src/shell/partition/replica/records/export-source.ts';
@@ -32,13 +27,13 @@ export interface ExportingReplica {
   readonly source: ExportSource;
 }
 
-/** Records are read in each step, before the log is compacted. They are written only for a question, which saves transactions. */
+/** Records are read in each step, before the log is compacted. They are written only for a query, which saves transactions. */
 class PartitionHistory {
   /** The last position that was read. */
   position = 0;
   readonly #database = new SqlDatabase(':memory:');
   readonly #writer: Promise<ReadModelWriter | undefined>;
-  readonly #questions: PartitionQuestions;
+  readonly #queries: PartitionQueries;
   readonly #unwritten: PackedRecords[] = [];
   #deletedAtMs = 0;
   #turn: Promise<unknown> = Promise.resolve();
@@ -46,7 +41,7 @@ class PartitionHistory {
   constructor({ id: partitionId, number }: Partition) {
     const deploymentPartition = partitionNumber(clusterOfKey(wireKey(number, 0)), 1);
     this.#writer = ReadModelWriter.open(this.#database, number);
-    this.#questions = new PartitionQuestions({ partitionId, number, deploymentPartition }, this.#database.dialect);
+    this.#queries = new PartitionQueries({ partitionId, number, deploymentPartition }, this.#database.dialect);
   }
 
   read(source: ExportSource): Promise<void> {
@@ -62,7 +57,7 @@ class PartitionHistory {
     });
   }
 
-  ask(question: Question, { visible }: QuestionOptions, elapsedMs: number): Promise<Answers[keyof Answers] | QuestionProblem> {
+  ask(query: Query, { visible }: QueryOptions, elapsedMs: number): Promise<Answers[keyof Answers] | QueryProblem> {
     return this.#inTurn(async () => {
       const packed = this.#unwritten.splice(0);
       const [first, last, writer] = [packed[0], packed.at(-1), await this.#writer];
@@ -71,7 +66,7 @@ class PartitionHistory {
         this.#deletedAtMs = elapsedMs;
         await writer?.deleteOld(KEEP_ALL, SIM_EPOCH_MS + Math.floor(elapsedMs), 1);
       }
-      return (await this.#database.read(this.#questions.ask(question, visible))).answer;
+      return (await this.#database.read(this.#queries.ask(query, visible))).answer;
     });
   }
 
@@ -102,7 +97,7 @@ export class SimHistory implements AnswerSource, Part {
     this.#read().catch((error: Error) => this.#world.fail(error));
   }
 
-  async ask(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
+  async ask(query: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
     const endMs = this.#world.nowMs + (options.timeoutMs ?? WAIT_MS);
     for (const token of options.after ?? [])
       if (!(await this.#reach(token, endMs))) return { kind: 'timeout', problem: 'the history did not reach the position of the write' };
@@ -110,8 +105,8 @@ export class SimHistory implements AnswerSource, Part {
     for (const number of options.partitions ?? [...this.#partitions.keys()]) {
       const history = this.#partitions.get(number);
       if (history === undefined) return { kind: 'unavailable', problem: `the history of partition ${number} is starting` };
-      const answer = await history.ask(question, options, this.#world.nowMs);
-      if (isProblem<QuestionProblem>(answer)) return answer;
+      const answer = await history.ask(query, options, this.#world.nowMs);
+      if (isProblem<QueryProblem>(answer)) return answer;
       answers.push(answer);
     }
     return { answers, freshness: this.freshness() };

@@ -6,8 +6,8 @@ const CHANNEL = 'millrace:held-run';
 
 export function answerForHeldRuns(held: Runner['held'], stop: AbortSignal): void {
   const answer = (message: unknown): void => {
-    const question = message as { readonly key: string; isHeld: boolean };
-    question.isHeld ||= held.values().some(({ raw, phase }) => phase === 'working' && raw.processInstanceKey === question.key);
+    const query = message as { readonly key: string; isHeld: boolean };
+    query.isHeld ||= held.values().some(({ raw, phase }) => phase === 'working' && raw.processInstanceKey === query.key);
   };
   subscribe(CHANNEL, answer);
   stop.addEventListener('abort', () => unsubscribe(CHANNEL, answer), { once: true });

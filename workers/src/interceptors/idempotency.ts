@@ -142,7 +142,7 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
       if (claim) await updateClaim(claim, end, ctx, scope);
       return end;
     };
-    // It begins with the question to the store: the answer may be older than the end of an equal job.
+    // It begins with the query to the store: the answer may be older than the end of an equal job.
     const run = once();
     const shared = unlessAbandoned(run, peekSignal(ctx), scope?.timing ?? realTiming)
       // The job that waits for this one may own the key.

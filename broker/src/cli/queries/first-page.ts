@@ -6,7 +6,7 @@ export async function firstPage<T>(result: SearchResult<T>): Promise<SearchPage<
   return (await result.pages().next()).value as SearchPage<T>;
 }
 
-/** Returns the items of an answer that only Millrace gives. Other gateways do not know the question, and there are none. */
+/** Returns the items of an answer that only Millrace gives. Other gateways do not know the query, and there are none. */
 export async function ownItems<T>(answer: Promise<{ readonly items: readonly T[] }>): Promise<readonly T[]> {
   try {
     return (await answer).items;

@@ -3,7 +3,7 @@ import type { Client } from '@millrace/client';
 import { localFleet } from '../clusters/proxy-status.ts';
 import { printError } from '../output.ts';
 
-/** Returns their ids. Returns none if the gateway does not tell: the question that follows says why. */
+/** Returns their ids. Returns none if the gateway does not tell: the query that follows says why. */
 export async function leaderlessPartitions(client: Client): Promise<readonly number[]> {
   const topology = await client.topology({ retry: false }).catch(() => undefined);
   if (topology === undefined) return [];

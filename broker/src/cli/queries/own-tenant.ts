@@ -1,4 +1,4 @@
-/** The tenant of the client. It counts for questions as for all other commands. */
+/** The tenant of the client. It counts for queries as for all other commands. */
 import type { Client } from '@millrace/client';
 
 /** Returns the part of a filter that leaves out other tenants. Empty: all that the caller may see. */

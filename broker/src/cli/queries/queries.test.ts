@@ -1,4 +1,4 @@
-/** The commands that answer questions of people, from the command line to the printed text. */
+/** The commands that query the history, from the command line to the printed text. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** All commands that answer questions of people. */
+/** All commands that query the history. */
 
 import type { ClientCommand } from '../client-command.ts';
 import { moveCommand } from '../clusters/move-command.ts';
@@ -18,7 +18,7 @@ import { showCommand } from './show.ts';
 import { workCommands } from './work.ts';
 import { workersCommand } from './workers.ts';
 
-export const questionCommands: readonly ClientCommand[] = [
+export const queryCommands: readonly ClientCommand[] = [
   instancesCommand,
   incidentsCommand,
   showCommand,

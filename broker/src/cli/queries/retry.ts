@@ -69,9 +69,9 @@ type ResolvedIncidents = Omit<Outcome, 'offered'>;
 
 const NOTHING: ResolvedIncidents = { wentOn: 0, failedAgain: 0, notDone: 0, refused: 0, postponed: 0, reasons: [] };
 
-async function retry(question: CommandCall): Promise<boolean> {
-  const { client, options, json } = question;
-  const filter = await chosenFilter(question);
+async function retry(call: CommandCall): Promise<boolean> {
+  const { client, options, json } = call;
+  const filter = await chosenFilter(call);
   const first = positiveNumber(options.text('first'), '--first') ?? Number.POSITIVE_INFINITY;
   const rate = positiveNumber(options.text('rate'), '--rate');
   const incidents = await selectIncidents(client, filter, first);
@@ -92,7 +92,7 @@ async function retry(question: CommandCall): Promise<boolean> {
     const offered = await offerNow(cluster, jobs, rate);
     return { ...(await retryAll(cluster, incidents, rate, json)), offered };
   };
-  const outcome = await withClient(addresses, retryBy, question.clientOptions);
+  const outcome = await withClient(addresses, retryBy, call.clientOptions);
   if (json) printResult(outcome, true);
   else {
     if (jobs.length > 0) print(`${count(outcome.offered, kindOf(jobs))} offered to workers now`);

@@ -4,7 +4,7 @@ import type { CallOptions } from '../options.ts';
 import { checkNestedConditions } from '../values/conditions.ts';
 import { type IncidentKey, type Key, type KeyInput, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
 import type { Incident, ProcessInstance } from './items.ts';
-import { askRest, type RestQuestion, type RestSettings, withQuestionDefaults } from './rest-calls.ts';
+import { askRest, type RestQuery, type RestSettings, withQueryDefaults } from './rest-calls.ts';
 import type { FieldFilter, SearchRequest, SearchResult } from './search.ts';
 
 /** What to do with everything that matches. Use one of `instances`, `incidents` and `incidentKeys`. */
@@ -115,11 +115,11 @@ export interface BatchOperations {
 
 /** `items`: searches them. */
 export function createBatchOperations(settings: RestSettings, items: BatchOperations['items']): BatchOperations {
-  /** Where the latest command of this client was written: the next question waits until the gateway knows it. */
+  /** Where the latest command of this client was written: the next query waits until the gateway knows it. */
   let after: Readonly<Record<string, string>> = {};
-  const ask = async (question: Pick<RestQuestion, 'method' | 'path' | 'body' | 'headers'>, own = settings): Promise<unknown> => {
-    const isCommand = question.method === 'POST';
-    const answer = await askRest({ ...question, headers: { ...after, ...question.headers }, isCommand }, own);
+  const ask = async (query: Pick<RestQuery, 'method' | 'path' | 'body' | 'headers'>, own = settings): Promise<unknown> => {
+    const isCommand = query.method === 'POST';
+    const answer = await askRest({ ...query, headers: { ...after, ...query.headers }, isCommand }, own);
     const position = answer.headers.get('millrace-position');
     if (position !== null) after = { 'millrace-after': position };
     return answer.body;
@@ -130,7 +130,7 @@ export function createBatchOperations(settings: RestSettings, items: BatchOperat
       const headers = actor === undefined ? {} : { 'millrace-actor': encodeURIComponent(actor) };
       const answer = await ask(
         { method: 'POST', path: '/millrace/v1/batch-operations', body: bodyOf(request), headers },
-        withQuestionDefaults(settings, options),
+        withQueryDefaults(settings, options),
       );
       return answer as { readonly batchOperationKey: Key; readonly total: number };
     },

@@ -136,8 +136,8 @@ function joined(earlier: Erasure, { sharedInstanceKeys, sameIdCount, otherPaths,
 
 async function endOf(key: Key, position: string, settings: RestSettings): Promise<void> {
   for (;;) {
-    const question = { method: 'GET', path: `/v2/batch-operations/${key}`, headers: { 'millrace-after': position } } as const;
-    const { state } = (await askRest(question, settings)).body as BatchOperation;
+    const query = { method: 'GET', path: `/v2/batch-operations/${key}`, headers: { 'millrace-after': position } } as const;
+    const { state } = (await askRest(query, settings)).body as BatchOperation;
     if (state === 'COMPLETED') return;
     if (state === 'CANCELED' || state === 'SUSPENDED') throw failed(`somebody has stopped its batch operation ${key}`);
     await pause(settings);

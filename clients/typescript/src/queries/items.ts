@@ -1,5 +1,5 @@
 /**
- * What questions answer: instances, incidents, jobs and more, with the names of the REST API. Dates
+ * What queries answer: instances, incidents, jobs and more, with the names of the REST API. Dates
  * are ISO 8601 texts in UTC, keys are decimal digits.
  */
 import type {
@@ -93,7 +93,7 @@ export interface Incident {
   readonly tenantId: string;
 }
 
-/** A job as questions show it, also a finished one. */
+/** A job as queries show it, also a finished one. */
 export interface JobState {
   readonly jobKey: JobKey;
   readonly type: string;

@@ -1,4 +1,4 @@
-/** The questions of the client: searches, single items, and counts. They use the REST API. */
+/** The queries of the client: searches, single items, and counts. They use the REST API. */
 import { invalidArgument } from '../errors/errors.ts';
 import { type KeyInput, keyToWire } from '../values/keys.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
@@ -26,7 +26,7 @@ import {
   type FieldFilter,
   type Freshness,
   type MissingCluster,
-  type QuestionOptions,
+  type QueryOptions,
   type SearchPage,
   type SearchRequest,
   type SearchResult,
@@ -44,7 +44,7 @@ export interface Searchable<T, Filter = FieldFilter<T>> {
 /** Searches a kind of item, or returns one by its key. */
 export interface Collection<T, K extends KeyInput, Filter = FieldFilter<T>> extends Searchable<T, Filter> {
   /** Returns the item. Rejects with NOT_FOUND if there is none. */
-  get(key: K, options?: QuestionOptions): Promise<T>;
+  get(key: K, options?: QueryOptions): Promise<T>;
 }
 
 /**
@@ -61,8 +61,8 @@ export type InstanceFilter = FieldFilter<Omit<ProcessInstance, 'state'> & { read
   readonly errorMessage?: string | { readonly $like: string };
 };
 
-/** Questions about instances and everything that belongs to them. */
-export interface Questions {
+/** Queries about instances and everything that belongs to them. */
+export interface Queries {
   /**
    * Process instances, running and finished.
    *
@@ -111,8 +111,8 @@ export interface Questions {
   statistics<S extends keyof Statistics>(name: S, about?: Statistics[S]['about']): Promise<StatisticsAnswer<Statistics[S]['item']>>;
 }
 
-const QUESTION_OPTION_NAMES: NamesOf<QuestionOptions> = { after: true, partial: true, signal: true };
-const SEARCH_FIELDS: NamesOf<SearchRequest<unknown>> = { ...QUESTION_OPTION_NAMES, filter: true, sort: true, pageSize: true };
+const QUERY_OPTION_NAMES: NamesOf<QueryOptions> = { after: true, partial: true, signal: true };
+const SEARCH_FIELDS: NamesOf<SearchRequest<unknown>> = { ...QUERY_OPTION_NAMES, filter: true, sort: true, pageSize: true };
 const PAGE_SIZE = 100;
 const PAGE_SIZE_MAX = 10_000;
 
@@ -126,8 +126,8 @@ function readInstance(instance: ProcessInstance): ProcessInstance {
   return (instance.state as string) === 'SUSPENDED' ? { ...instance, state: 'ACTIVE' } : instance;
 }
 
-/** Creates the questions of a client. */
-export function createQuestions(settings: RestSettings): Questions {
+/** Creates the queries of a client. */
+export function createQueries(settings: RestSettings): Queries {
   const searchable = <T, Filter = FieldFilter<T>>(path: string, read?: Read<T>): Searchable<T, Filter> => ({
     search: (request = {}) => search<T>(`/v2/${path}/search`, request, settings, read),
   });
@@ -138,10 +138,10 @@ export function createQuestions(settings: RestSettings): Questions {
   const collection = <T, K extends KeyInput, Filter = FieldFilter<T>>(path: string, read: Read<T> = same): Collection<T, K, Filter> => ({
     ...searchable<T, Filter>(path, read),
     get: async (key, options = {}) => {
-      checkNames('options of a query', options, QUESTION_OPTION_NAMES);
+      checkNames('options of a query', options, QUERY_OPTION_NAMES);
       const { after, signal } = options;
-      const question = { method: 'GET', path: `/v2/${path}/${keyToWire(key)}`, headers: afterHeader(after), signal } as const;
-      return read((await askRest(question, settings)).body as T);
+      const query = { method: 'GET', path: `/v2/${path}/${keyToWire(key)}`, headers: afterHeader(after), signal } as const;
+      return read((await askRest(query, settings)).body as T);
     },
   });
   return {
@@ -197,7 +197,7 @@ function freshnessOf(headers: Headers): Freshness {
   };
 }
 
-/** Makes a question wait for these writes. */
+/** Makes a query wait for these writes. */
 function afterHeader(positions: readonly PositionToken[] = []): Readonly<Record<string, string>> {
   const text = positions.map(({ partitionId, position }) => `${partitionId}=${position}`).join(',');
   return text === '' ? {} : { 'millrace-after': text };
@@ -210,8 +210,8 @@ function search<T>(path: string, request: SearchRequest<T, unknown>, settings: R
     throw invalidArgument(`Expected pageSize to be from 1 to ${PAGE_SIZE_MAX}, but it is ${pageSize}`);
   const headers = { ...afterHeader(after), ...(partial && { 'millrace-partial': 'true' }) };
   const fetchPage = async (cursor: string | undefined): Promise<SearchPage<T> & { readonly endCursor: string | null }> => {
-    const question = { filter, sort, page: { limit: pageSize, ...(cursor === undefined ? {} : { after: cursor }) } };
-    const answer = await askRest({ method: 'POST', path, body: question, headers, signal }, settings);
+    const query = { filter, sort, page: { limit: pageSize, ...(cursor === undefined ? {} : { after: cursor }) } };
+    const answer = await askRest({ method: 'POST', path, body: query, headers, signal }, settings);
     const body = answer.body as WireAnswer<T>;
     const page = 'page' in body ? body.page : body;
     return {

@@ -1,4 +1,4 @@
-/** Questions and batch operations go to the REST API of a gateway that answers. */
+/** Queries and batch operations go to the REST API of a gateway that answers. */
 import { GetTopologyResponse } from '@millrace/proto/v1/admin';
 import { afterEach, expect, test } from 'vitest';
 import { fault, type StubGateway, startStubGateway, type UnaryStub } from '../../test/stub-gateway.ts';
@@ -21,7 +21,7 @@ async function gateway(host: string, getTopology: UnaryStub): Promise<StubGatewa
   return started;
 }
 
-/** The REST APIs that answer, and a client that sends questions there. */
+/** The REST APIs that answer, and a client that sends queries there. */
 function open(addresses: readonly string[]): { readonly client: Client; readonly alive: Set<string>; readonly asked: string[] } {
   const alive = new Set<string>();
   const asked: string[] = [];

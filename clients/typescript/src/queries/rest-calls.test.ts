@@ -1,4 +1,4 @@
-/** Questions obey the settings of their client, as its commands do. */
+/** Queries obey the settings of their client, as its commands do. */
 import { once } from 'node:events';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startStubGateway } from '../../test/stub-gateway.ts';
@@ -57,7 +57,7 @@ test('a token that the gateway refuses is replaced, as for commands', async () =
   expect(tokens).toBe(2);
 });
 
-test('a token that never comes does not hold a question for ever', async () => {
+test('a token that never comes does not hold a query for ever', async () => {
   const { client } = clientWith(empty, { auth: { kind: 'bearer', token: () => new Promise(() => {}) }, deadline: '20ms', retry: false });
   await expect(client.statistics('errors')).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
 });
@@ -68,7 +68,7 @@ test('variables of a batch operation keep the digits of large integers', async (
   expect(await requests[0]?.text()).toContain('{"id":12345678901234567890}');
 });
 
-test.each(['CANCELLED', 'CLOSED'])('a question that waits for its next attempt ends with %s', async (code) => {
+test.each(['CANCELLED', 'CLOSED'])('a query that waits for its next attempt ends with %s', async (code) => {
   const stop = new AbortController();
   const { client, requests } = clientWith(() => {
     setImmediate(() => (code === 'CLOSED' ? void client.close() : stop.abort()));
@@ -79,7 +79,7 @@ test.each(['CANCELLED', 'CLOSED'])('a question that waits for its next attempt e
   expect(requests).toHaveLength(1);
 });
 
-test('a question of a closed client still gets its first attempt', async () => {
+test('a query of a closed client still gets its first attempt', async () => {
   const { client } = clientWith(empty);
   await client.close();
   expect(await client.statistics('errors')).toMatchObject({ items: [] });

@@ -1,4 +1,4 @@
-/** Sends questions to the REST API of the cluster. */
+/** Sends queries to the REST API of the cluster. */
 
 import type { Authenticator } from '../auth/authenticator.ts';
 import type { CallMetadata } from '../calls/call-metadata.ts';
@@ -12,7 +12,7 @@ import { parseDuration } from '../values/duration.ts';
 import { encodeVariables } from '../values/variables.ts';
 import type { RestAddress } from './rest-address.ts';
 
-/** How the questions of a client are sent. */
+/** How the queries of a client are sent. */
 export interface RestSettings {
   readonly address: RestAddress;
   readonly authenticator: Authenticator;
@@ -22,15 +22,15 @@ export interface RestSettings {
   readonly retry: RetryPolicy;
   /** How long one attempt may take, ms. */
   readonly deadlineMs: number;
-  /** Ends retries. A first attempt is still made, because programs may return a question and close their client before its answer. */
+  /** Ends retries. A first attempt is still made, because programs may return a query and close their client before its answer. */
   readonly closing: AbortSignal;
-  /** What `client.with` has set for all questions. */
+  /** What `client.with` has set for all queries. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** The settings with the defaults of `client.with`. */
-export function withQuestionDefaults(settings: RestSettings, { deadline, retry, headers, signal }: CallOptions): RestSettings {
+export function withQueryDefaults(settings: RestSettings, { deadline, retry, headers, signal }: CallOptions): RestSettings {
   return {
     ...settings,
     deadlineMs: deadline === undefined ? settings.deadlineMs : parseDuration(deadline),
@@ -40,7 +40,7 @@ export function withQuestionDefaults(settings: RestSettings, { deadline, retry, 
   };
 }
 
-export interface RestQuestion {
+export interface RestQuery {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly body?: object;
@@ -82,10 +82,10 @@ const KNOWN_TITLES: ReadonlySet<string> = new Set([
   'UNAVAILABLE',
 ]);
 
-/** Sends a question and resolves with its answer. Rejects with MillraceError. */
-export async function askRest(question: RestQuestion, settings: RestSettings): Promise<RestAnswer> {
-  const { method, path, body, signal = settings.signal } = question;
-  const own = await settings.metadata.headersOf(`${method} ${path}`, { ...settings.headers, ...question.headers });
+/** Sends a query and resolves with its answer. Rejects with MillraceError. */
+export async function askRest(query: RestQuery, settings: RestSettings): Promise<RestAnswer> {
+  const { method, path, body, signal = settings.signal } = query;
+  const own = await settings.metadata.headersOf(`${method} ${path}`, { ...settings.headers, ...query.headers });
   const request: RestRequest = {
     name: `${method} ${path}`,
     path,
@@ -97,7 +97,7 @@ export async function askRest(question: RestQuestion, settings: RestSettings): P
   const limits = {
     policy: settings.retry,
     deadlineMs: settings.deadlineMs,
-    idempotent: question.isCommand !== true,
+    idempotent: query.isCommand !== true,
     pause: (spanMs: number) =>
       pauseCall(spanMs, signal, settings.closing).catch((error: unknown) => {
         throw signal?.aborted ? MillraceError.from(error, { method: request.name }) : closedError(request.name);
@@ -106,11 +106,11 @@ export async function askRest(question: RestQuestion, settings: RestSettings): P
   return callWithRetries(() => attempt(request, settings), limits);
 }
 
-/** A question as it is sent, but for its authorization. */
+/** A query as it is sent, but for its authorization. */
 interface RestRequest {
   /** For errors. */
   readonly name: string;
-  readonly method: RestQuestion['method'];
+  readonly method: RestQuery['method'];
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
@@ -125,7 +125,7 @@ async function attempt(request: RestRequest, settings: RestSettings): Promise<Re
   try {
     return await send(request, address, authorization, settings);
   } catch (error) {
-    // The gateway did not look at a question whose token it refused. With a new token, one more attempt is always safe.
+    // The gateway did not look at a query whose token it refused. With a new token, one more attempt is always safe.
     if (!MillraceError.is(error) || error.code !== 'UNAUTHENTICATED' || !authenticator.invalidate(authorization)) throw error;
     return send(request, address, await authorize(), settings);
   }

@@ -29,8 +29,8 @@ export interface VariableFilter {
   readonly value: string | Comparison<string>;
 }
 
-/** Settings of one question. */
-export interface QuestionOptions {
+/** Settings of one query. */
+export interface QueryOptions {
   /**
    * Waits until the answer contains these writes; commands return them as `positions`. Other gateways
    * than Millrace ignore it.
@@ -41,12 +41,12 @@ export interface QuestionOptions {
    * Default: false, and the search fails with RESOURCE_EXHAUSTED. A `get` needs only the cluster of its key.
    */
   readonly partial?: boolean | undefined;
-  /** Ends the question when it is aborted. */
+  /** Ends the query when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** What to search. Everything is optional. */
-export interface SearchRequest<T, Filter = FieldFilter<T>> extends QuestionOptions {
+export interface SearchRequest<T, Filter = FieldFilter<T>> extends QueryOptions {
   readonly filter?: Filter | undefined;
   /** The first entry decides first. Default: by key, the oldest first. */
   readonly sort?: readonly { readonly field: keyof T & string; readonly order?: 'ASC' | 'DESC' }[] | undefined;

@@ -1,7 +1,7 @@
 /** Counts that the gateway has ready: each is asked about something and has items. */
 import type { Freshness } from './search.ts';
 
-/** The answer to a question for counts. */
+/** The answer to a query for counts. */
 export interface StatisticsAnswer<T> extends Freshness {
   readonly items: readonly T[];
 }

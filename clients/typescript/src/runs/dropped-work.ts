@@ -19,12 +19,12 @@ export function warnOfDroppedWork(
 ): void {
   const cause = stopped ? 'stopped' : 'own';
   if (ifExists !== undefined || keepIdMs || warned.has(cause)) return;
-  const question = { key: String(processInstanceKey), isHeld: false };
-  if (!stopped) workers.publish(question);
-  if (!stopped && !question.isHeld) return;
+  const query = { key: String(processInstanceKey), isHeld: false };
+  if (!stopped) workers.publish(query);
+  if (!stopped && !query.isHeld) return;
   warned.add(cause);
   process.emitWarning(
-    `A job '${type}' was not enqueued, because its id belongs to run ${question.key}, which ${CAUSES[cause]}. ifExists: 'keep' turns this warning off.`,
+    `A job '${type}' was not enqueued, because its id belongs to run ${query.key}, which ${CAUSES[cause]}. ifExists: 'keep' turns this warning off.`,
     { code: 'millrace-job-dropped' },
   );
 }

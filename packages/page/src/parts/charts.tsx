@@ -15,7 +15,7 @@ import { Chart, type Course, type Pointed, type Span, spanOf, windowOf } from '.
 import { CHART_KINDS, type ChartKind, figureText, type Interval } from './chart-kinds.ts';
 import './charts.css';
 
-/** Shortest time between two questions, ms. An interval is at least a minute long. */
+/** Shortest time between two queries, ms. An interval is at least a minute long. */
 const PAUSE_MS = 3_000;
 const [HOUR, , DAY, , MONTH] = RANGES;
 

@@ -111,10 +111,10 @@ async function among<C extends CollectionName>(
 }
 
 async function variablesOf(processInstanceKey: string): Promise<Part<Item<'variables'>>> {
-  const question = { sort: [{ field: 'name' }], page: { limit: VARIABLES_MAX } } as const;
-  const { items, totalItems } = await search('variables', { filter: { processInstanceKey }, ...question });
+  const query = { sort: [{ field: 'name' }], page: { limit: VARIABLES_MAX } } as const;
+  const { items, totalItems } = await search('variables', { filter: { processInstanceKey }, ...query });
   if (totalItems <= items.length) return { items, isCut: false };
-  const own = await search('variables', { filter: { processInstanceKey, scopeKey: processInstanceKey }, ...question });
+  const own = await search('variables', { filter: { processInstanceKey, scopeKey: processInstanceKey }, ...query });
   const local = items.filter(({ scopeKey }) => scopeKey !== processInstanceKey).slice(0, LOCAL_VARIABLES_MAX);
   return { items: [...own.items, ...local], isCut: true };
 }

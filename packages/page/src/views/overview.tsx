@@ -42,7 +42,7 @@ import { NothingDeployed, SuspendedCount } from './processes.tsx';
 
 /** Jobs that wait for longer are listed, ms: then there is probably no worker for them. */
 const LONG_WAIT_MS = 60_000;
-/** Time between two questions for the limits, ms. Each is a command in the log of every partition. */
+/** Time between two queries for the limits, ms. Each is a command in the log of every partition. */
 const LIMITS_PAUSE_MS = 10_000;
 /** Causes that are listed here; the view of incidents has all. */
 const CAUSES_MAX = 8;

@@ -6,10 +6,10 @@ import {
   tableXml,
 } from '../../../../broker/src/core/dmn/testing/dmn-xml.ts';
 import { context, innerTable, invocation } from './boxed-xml.ts';
-import { ask, type Question } from './question.ts';
+import { ask, type Query } from './query.ts';
 
 /** Calls of knowledge models. */
-export const calls: readonly Question[] = [
+export const calls: readonly Query[] = [
   ask('knowledge by expression', knowledge('f', ['x'], literal('x + 1')) + decision('d', literal('f(n)'), ['!f']), ['{"n":1}', '{}']),
   ask('knowledge by names', knowledge('f', ['x', 'y'], literal('x - y')) + decision('d', literal('f(y: 1, x: n)'), ['!f']), [
     '{"n":1}',

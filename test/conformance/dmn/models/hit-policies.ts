@@ -1,6 +1,6 @@
 /** Models of every hit policy and aggregator. */
 import type { TableDraft } from '../../../../broker/src/core/dmn/testing/dmn-xml.ts';
-import { type Question, table } from './question.ts';
+import { type Query, table } from './query.ts';
 
 const overlapping = ['> 2 => "c"', '> 1 => "b"', '> 0 => "a"'];
 const numbers = ['> 2 => 30', '> 1 => 2.5', '> 0 => 100'];
@@ -11,12 +11,12 @@ const attribute = (policy: string): string => (policy === '' ? '' : `hitPolicy="
 const collect = (aggregator: string): string => `hitPolicy="COLLECT" aggregation="${aggregator}"`;
 
 /** A table asked with no input, and with inputs that fit one, two and three rules. */
-function policy(name: string, draft: TableDraft): Question {
+function policy(name: string, draft: TableDraft): Query {
   return table(name, draft, ['{}', '{"n":1}', '{"n":2}', '{"n":3}']);
 }
 
 /** Hit policies by results. */
-export const hitPolicies: readonly Question[] = [
+export const hitPolicies: readonly Query[] = [
   ...['', ...policies].flatMap((name) => [
     policy(`${name} one column`, { policy: attribute(name), inputs: ['n'], outputs: ['r'], rules: overlapping }),
     policy(`${name} one column, default`, { policy: attribute(name), inputs: ['n'], outputs: ['r="none"'], rules: overlapping }),

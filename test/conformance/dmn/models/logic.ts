@@ -1,14 +1,14 @@
 /** Models of every kind of logic but tables. */
 import { decisionXml as decision, literalXml as literal } from '../../../../broker/src/core/dmn/testing/dmn-xml.ts';
 import { context, definition, innerTable, invocation, list, relation } from './boxed-xml.ts';
-import { ask, type Question } from './question.ts';
+import { ask, type Query } from './query.ts';
 
-function expression(name: string, text: string, variables: readonly string[] = ['{}']): Question {
+function expression(name: string, text: string, variables: readonly string[] = ['{}']): Query {
   return ask(name, decision('d', literal(text)), variables);
 }
 
 /** Kinds of logic. */
-export const logics: readonly Question[] = [
+export const logics: readonly Query[] = [
   ...[
     '1',
     'n',

@@ -7,13 +7,13 @@ import {
   tableXml,
 } from '../../../../broker/src/core/dmn/testing/dmn-xml.ts';
 import { innerTable } from './boxed-xml.ts';
-import { ask, type Question } from './question.ts';
+import { ask, type Query } from './query.ts';
 
 const named = (id: string, variable: string, logic: string, needs = ''): string =>
   `<decision id="${id}" name="Name of ${id}">${variable}${needs}${logic}</decision>`;
 
 /** Required decisions. */
-export const requirements: readonly Question[] = [
+export const requirements: readonly Query[] = [
   ask('required by id', decision('a', literal('n + 1')) + decision('d', literal('a * 2'), ['a']), ['{"n":1}', '{}', '{"n":1,"a":50}']),
   ask('required by variable', named('a', '<variable name="v"/>', literal('n + 1')) + decision('d', literal('[a, v]'), ['a']), [
     '{"n":1}',
@@ -102,8 +102,8 @@ export const requirements: readonly Question[] = [
 ];
 
 const one = decision('d', literal('1'));
-const file = (name: string, xml: string): Question => ({ name, xml, asked: [['d', '{}']] });
-export const files: readonly Question[] = [
+const file = (name: string, xml: string): Query => ({ name, xml, asked: [['d', '{}']] });
+export const files: readonly Query[] = [
   ...[
     'http://www.omg.org/spec/DMN/20151101/dmn.xsd',
     'http://www.omg.org/spec/DMN/20151130',

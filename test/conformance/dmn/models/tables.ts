@@ -1,6 +1,6 @@
 /** Models of tests, inputs, outputs and broken shapes of tables. */
 import { decisionXml as decision } from '../../../../broker/src/core/dmn/testing/dmn-xml.ts';
-import { ask, type Question, someNumbers, table } from './question.ts';
+import { ask, type Query, someNumbers, table } from './query.ts';
 
 const tests = [
   '1',
@@ -49,7 +49,7 @@ const tests = [
 ];
 
 /** Tables by tests and inputs. */
-export const tables: readonly Question[] = [
+export const tables: readonly Query[] = [
   ...tests.map((test) =>
     table(`test ${test}`, { inputs: ['n'], outputs: ['r'], rules: [`${test} => "hit"`] }, [
       ...someNumbers,

@@ -1,6 +1,6 @@
 /** Models of types of variables, each with a value of every type. */
 import { decisionXml as decision, dmnXml, literalXml as literal } from '../../../../broker/src/core/dmn/testing/dmn-xml.ts';
-import type { Question } from './question.ts';
+import type { Query } from './query.ts';
 
 const typeNames = [
   'string',
@@ -42,7 +42,7 @@ const valuesOfTypes = [
 ];
 
 /** Types by values. */
-export const types: readonly Question[] = typeNames.map((typeRef) => ({
+export const types: readonly Query[] = typeNames.map((typeRef) => ({
   name: `type ${typeRef}`,
   xml: dmnXml(
     `<itemDefinition name="tOwn"><typeRef>string</typeRef></itemDefinition>${valuesOfTypes.map((text, i) => decision(`d${i}`, literal(text), [], `<variable name="v" typeRef="${typeRef}"/>`)).join('')}`,

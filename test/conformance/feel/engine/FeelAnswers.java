@@ -28,10 +28,10 @@ import org.camunda.feel.valuemapper.JavaCustomValueMapper;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Evaluates expressions with the FEEL engine. Each line of standard input is a question as JSON:
+ * Evaluates expressions with the FEEL engine. Each line of standard input is a query as JSON:
  * {"of": EXPRESSION, "variables": {..}}, with "input" for unary tests. Each line of standard output
  * is its answer as a JSON text: the value in the notation of value-text.ts, or "not accepted" or
- * "not evaluated". The first question has the clock: {"nowMs": .., "zone": ..}.
+ * "not evaluated". The first query has the clock: {"nowMs": .., "zone": ..}.
  */
 public final class FeelAnswers {
   /** Time that one expression may take, in seconds; it counts as not evaluated afterwards. */
@@ -40,9 +40,9 @@ public final class FeelAnswers {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   public static void main(String[] arguments) throws Exception {
-    BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    BufferedReader queries = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     PrintStream answers = new PrintStream(System.out, true, StandardCharsets.UTF_8);
-    JsonNode clock = JSON.readTree(questions.readLine());
+    JsonNode clock = JSON.readTree(queries.readLine());
     ZonedDateTime now = Instant.ofEpochMilli(clock.get("nowMs").asLong()).atZone(ZoneId.of(clock.get("zone").asText()));
     FeelEngineApi engine = FeelEngineBuilder.forJava().withClock(() -> now).withCustomValueMapper(new Texts()).build();
     // Threads with a large stack, and daemons: an expression that never ends must not keep the program.
@@ -51,9 +51,9 @@ public final class FeelAnswers {
       thread.setDaemon(true);
       return thread;
     });
-    for (String line = questions.readLine(); line != null; line = questions.readLine()) {
-      JsonNode question = JSON.readTree(line);
-      Future<String> answer = threads.submit(() -> answer(engine, question));
+    for (String line = queries.readLine(); line != null; line = queries.readLine()) {
+      JsonNode query = JSON.readTree(line);
+      Future<String> answer = threads.submit(() -> answer(engine, query));
       answers.println(JSON.writeValueAsString(await(answer)));
     }
   }
@@ -67,16 +67,16 @@ public final class FeelAnswers {
     }
   }
 
-  private static String answer(FeelEngineApi engine, JsonNode question) {
-    String text = question.get("of").asText();
-    boolean isTest = question.has("input");
+  private static String answer(FeelEngineApi engine, JsonNode query) {
+    String text = query.get("of").asText();
+    boolean isTest = query.has("input");
     ParseResult parsed = isTest ? engine.parseUnaryTests(text) : engine.parseExpression(text);
     if (parsed.isFailure()) return "not accepted";
     @SuppressWarnings("unchecked")
-    Map<String, Object> variables = JSON.convertValue(question.get("variables"), Map.class);
+    Map<String, Object> variables = JSON.convertValue(query.get("variables"), Map.class);
     EvaluationResult result =
         isTest
-            ? engine.evaluateWithInput(parsed.parsedExpression(), JSON.convertValue(question.get("input"), Object.class), variables)
+            ? engine.evaluateWithInput(parsed.parsedExpression(), JSON.convertValue(query.get("input"), Object.class), variables)
             : engine.evaluate(parsed.parsedExpression(), variables);
     return result.isSuccess() ? textOf(result.result()) : "not evaluated";
   }

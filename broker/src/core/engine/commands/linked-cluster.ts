@@ -12,7 +12,7 @@ import { type Processing, type Processors, partitionIdOf } from '../processing/p
 import { sentTimes } from '../routing/early-messages.ts';
 import {
   dispatchMessage,
-  endQuestion,
+  endQuery,
   nextClusterOf,
   queueDelivery,
   repeatDelivery,
@@ -58,7 +58,7 @@ export const fleetDeliveryCommands: Processors<'FLEET_DELIVERY'> = {
   },
   INVITE(p, { key }) {
     const delivery = p.state.fleetDeliveries.table.get(key)?.value;
-    if (delivery?.isAsking === true) endQuestion(p, key, delivery);
+    if (delivery?.isAsking === true) endQuery(p, key, delivery);
     return undefined;
   },
   ACKNOWLEDGE(p, { key }) {

@@ -93,7 +93,7 @@ export function queueDelivery(p: Processing, partitionId: number, delivery: Part
   p.emit('FLEET_DELIVERY', 'QUEUED', key, { ...delivery, partitionId, pairing, sourceKey: -1n, firstUnacknowledged: 0 });
   const dropped = fleetDeliveries.keptFor(partitionId) > KEPT_SIGNALS_MAX ? fleetDeliveries.firstKeptSignal(partitionId) : undefined;
   if (dropped !== undefined) p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', dropped, { partitionId });
-  // A question needs no room, because what fills it may wait for a cluster that is down.
+  // A query needs no room, because what fills it may wait for a cluster that is down.
   if (delivery.isAsking === true) sendDelivery(p, key);
   else sendNextDelivery(p, partitionId);
 }
@@ -127,7 +127,7 @@ export function keepsDeliveries(p: Processing, clusterId: number): boolean {
 
 /** Repeats a delivery. A restored cluster may have fewer partitions than it had. */
 export function repeatDelivery(p: Processing, key: number, delivery: Delivery, { sentAtMs }: SendAttempts): void {
-  // A start is as good elsewhere, so its question is not repeated.
+  // A start is as good elsewhere, so its query is not repeated.
   if (delivery.isAsking && (delivery.kind === 'START' || p.nowMs - sentAtMs >= LINK_BACKOFF.firstMs)) return stopAsking(p, key, delivery);
   if (hasSkippedPairing(p, delivery)) return unpairDelivery(p, key, delivery);
   const routedCount = delivery.pairing > 0 ? receiverEntry(p, delivery)?.routedCount : undefined;
@@ -145,11 +145,11 @@ function hasSkippedPairing(p: Processing, delivery: Delivery): boolean {
 export function stopAsking(p: Processing, key: number, delivery: Delivery): void {
   if (delivery.isFree || delivery.kind === 'START')
     abandonDelivery(p, key, { ...delivery, asked: [...delivery.asked, receiverOf(p, delivery)] });
-  else endQuestion(p, key, delivery);
+  else endQuery(p, key, delivery);
 }
 
 /** Lets a message take its turn among the deliveries for its partition. A start needs no turn, because its receiver has just answered. */
-export function endQuestion(p: Processing, key: number, delivery: Delivery): void {
+export function endQuery(p: Processing, key: number, delivery: Delivery): void {
   p.emit('FLEET_DELIVERY', 'QUEUED', key, { ...delivery, isAsking: false });
   if (delivery.kind === 'START') sendDelivery(p, key);
   else sendNextDelivery(p, delivery.partitionId);

@@ -14,7 +14,7 @@ export type Move = Value<'INSTANCE_MOVE'>;
 
 /** How long the source tells where an instance has gone, in milliseconds. Afterwards gateways ask all partitions. */
 export const FORWARDING_MS = 10 * 60_000;
-/** Pauses between two looks at a busy instance, and between two questions to the target. */
+/** Pauses between two looks at a busy instance, and between two queries to the target. */
 const LOOK_BACKOFF: Backoff = { firstMs: 5, maxMs: 500 };
 const REPEAT_BACKOFF: Backoff = { firstMs: 500, maxMs: 10_000 };
 /** Name of the counter with the highest key that may have left. */

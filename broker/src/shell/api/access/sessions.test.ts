@@ -88,7 +88,7 @@ test('a session outlasts an outage of the issuer, for an hour', async () => {
   expect((await broker().resume(cookies[0])).identity).toBeUndefined();
 });
 
-test('a copy of the cookie ends with the sign-out: here at once, on other brokers at their next question', async () => {
+test('a copy of the cookie ends with the sign-out: here at once, on other brokers at their next query', async () => {
   const [cookie, one] = [await signIn(), broker()];
   expect((await one.end(cookie, URL_OF_PAGE)).location).toMatch(/\/end_session\?.*id_token_hint=/);
   expect((await one.resume(cookie)).identity).toBeUndefined();
@@ -144,15 +144,15 @@ test.each([
 test('a broker that waits in vain stops by the clock, and sends no cookie with the used token', async () => {
   const cookie = await signIn();
   aheadMs = 6 * MINUTE_MS;
-  let questions = 0;
+  let queries = 0;
   const waiting = broker(undefined, undefined, async () => {
-    questions++;
+    queries++;
     aheadMs += 2_000;
     return { isGranted: false };
   });
   expect(await waiting.resume(cookie)).toMatchObject({ identity: { name: email }, cookies: [] });
   expect(await waiting.resume(cookie)).toMatchObject({ identity: { name: email }, cookies: [] });
-  expect(questions).toBe(11);
+  expect(queries).toBe(11);
 });
 
 test.each([

@@ -75,7 +75,7 @@ test('each tenant has its own processes, messages, signals and jobs', async () =
 /** What an answer is when nothing was found. */
 const EMPTY = /^\[\]$|"items":\[\]/;
 
-/** Sends a question of the REST API as one of the tenants. */
+/** Sends a query of the REST API as one of the tenants. */
 async function answerTo(name: string, method: string, path: string): Promise<{ readonly status: number; readonly text: string }> {
   const headers = { authorization: `Basic ${btoa(`${name}:secret`)}`, 'content-type': 'application/json' };
   const body = method === 'GET' ? {} : { body: '{}' };
@@ -83,7 +83,7 @@ async function answerTo(name: string, method: string, path: string): Promise<{ r
   return { status: response.status, text: await response.text() };
 }
 
-/** Whether an operation is a question that has a key in its path. Those about batch operations have a test of their own. */
+/** Whether an operation is a query that has a key in its path. Those about batch operations have a test of their own. */
 function asksAboutOne({ id, method, path }: (typeof operations)[number]): boolean {
   return path.includes('{') && !path.startsWith('/batch') && (method === 'GET' || /^search|Statistics$/.test(id));
 }
@@ -119,11 +119,11 @@ test('no search shows anything of another tenant', async () => {
       (await Promise.all(paths.map((one) => answerTo(name, method, one)))).some(({ status, text }) => status === 200 && !EMPTY.test(text));
     expect([id, await hasContent('red'), await hasContent('blue')]).toEqual([id, true, false]);
   }
-  // The web page asks several questions at once.
+  // The web page asks several queries at once.
   const several = async (name: string): Promise<string> => {
     const headers = { authorization: `Basic ${btoa(`${name}:secret`)}`, 'content-type': 'application/json' };
-    const questions = ['processInstances', 'variables', 'messages'].map((collection) => ({ kind: 'search', name: collection }));
-    const body = JSON.stringify({ questions: [...questions, { kind: 'statistics', name: 'processInstances' }] });
+    const queries = ['processInstances', 'variables', 'messages'].map((collection) => ({ kind: 'search', name: collection }));
+    const body = JSON.stringify({ questions: [...queries, { kind: 'statistics', name: 'processInstances' }] });
     return await (await fetch(`http://${broker.restAddress}/millrace/v1/questions`, { method: 'POST', headers, body })).text();
   };
   expect(await several('red')).toContain('red-1');

@@ -83,7 +83,7 @@ class FeedSession {
   readonly #idle: StreamKeepalive;
   readonly #startedMs: number;
   readonly #onShutdown = (): void => this.#shutDown();
-  /** A paused demand finds no jobs, so its latest question is answered later. */
+  /** A paused demand finds no jobs, so its latest query is answered later. */
   readonly #postponed = new Map<Offer, number>();
   #next: FeedResponse | undefined;
   #nextBytes = 0;
@@ -127,7 +127,8 @@ class FeedSession {
     }
     for (const grant of grants) this.#grant(grant);
     for (const id of withdrawn) this.#withdraw(id, received);
-    for (const { offer, question } of grants) if (question > 0) void this.#answer(this.#offers.get(offer), question);
+    // The contract calls the number of a query `question`.
+    for (const { offer, question: query } of grants) if (query > 0) void this.#answer(this.#offers.get(offer), query);
   }
 
   #grant(grant: FeedGrant): void {
@@ -158,7 +159,7 @@ class FeedSession {
     return undefined;
   }
 
-  async #answer(offer: Offer | undefined, question: number): Promise<void> {
+  async #answer(offer: Offer | undefined, query: number): Promise<void> {
     if (offer === undefined) return;
     await this.#returns.done(offer.type);
     do {
@@ -166,8 +167,8 @@ class FeedSession {
       await offer.demand.probed();
     } while (offer.isTruncated && offer.demand.open > 0);
     if (offer.isWithdrawn || offer.demand.open === 0) return;
-    if (this.#isPaused) this.#postponed.set(offer, question);
-    else this.#say({ offer: offer.id, question, code: 0, problem: '' });
+    if (this.#isPaused) this.#postponed.set(offer, query);
+    else this.#say({ offer: offer.id, question: query, code: 0, problem: '' });
   }
 
   #withdraw(id: number, received: number): void {
@@ -257,7 +258,7 @@ class FeedSession {
       else demand.resume();
     }
     if (isPaused) return;
-    for (const [offer, question] of this.#postponed) void this.#answer(offer, question);
+    for (const [offer, query] of this.#postponed) void this.#answer(offer, query);
     this.#postponed.clear();
   }
 

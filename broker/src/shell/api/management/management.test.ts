@@ -94,7 +94,7 @@ test('numbers of a partition that only grow are counters, and have no gauges', a
   expect(text).not.toContain('disk_full_total');
 });
 
-test('metrics have partitions that were opened after the first question, and none that were removed', async () => {
+test('metrics have partitions that were opened after the first query, and none that were removed', async () => {
   const partitions: FakePartition[] = [];
   const { url } = await start({ partitions: () => partitions });
   const names = async (): Promise<readonly string[]> => {

@@ -24,8 +24,8 @@ import { runOperations } from './operations/runs.ts';
 import { scheduleOperations } from './operations/schedules.ts';
 import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
 import { workerOperations } from './operations/workers.ts';
-import { ownQuestions } from './queries/own-queries.ts';
-import { questions } from './queries/queries.ts';
+import { ownQueries } from './queries/own-queries.ts';
+import { queries } from './queries/queries.ts';
 import { unsupportedOperations } from './unsupported-operations.ts';
 
 /** All operations below /v2. */
@@ -40,7 +40,7 @@ export const operations: readonly Operation[] = [
   ...messageCommands,
   ...elementCommands,
   ...evaluations,
-  ...questions,
+  ...queries,
   openApiOperation(() => operations),
 ];
 
@@ -48,7 +48,7 @@ export const operations: readonly Operation[] = [
 export const apis: Readonly<Record<string, readonly Operation[]>> = {
   '/v2': operations,
   '/millrace/v1': [
-    ...ownQuestions,
+    ...ownQueries,
     ...enqueueOperations,
     ...runOperations,
     ...attemptOperations,

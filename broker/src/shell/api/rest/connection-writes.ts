@@ -1,5 +1,5 @@
 /**
- * Remembers where the commands of a connection were written. Questions on the same connection wait
+ * Remembers where the commands of a connection were written. Queries on the same connection wait
  * for them, so that clients read their own writes although they know nothing of positions.
  */
 import type { Socket } from 'node:net';

@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../downstream/read-model/queries.ts';
+import type { Freshness, PositionToken, QueryOptions, ReadModel } from '../../downstream/read-model/queries.ts';
 import type { Channel } from '../../gateway/fleet/channel.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import type { CommandRpc } from '../../gateway/service/context/command-rpc.ts';
@@ -17,7 +17,7 @@ import type { Schema, Shape } from './shape.ts';
 /** What all operations work with. */
 export interface RestContext {
   readonly gateway: ServiceContext;
-  /** Undefined: this broker keeps none, and questions answer 501. */
+  /** Undefined: this broker keeps none, and queries answer 501. */
   readonly readModel: ReadModel | undefined;
   /** Only of a broker, whose read model lacks the other clusters of its fleet: the ways to them, by id. */
   readonly otherClusters?: (() => Promise<ReadonlyMap<number, Channel>>) | undefined;
@@ -221,6 +221,6 @@ export function writeJson(value: unknown): string {
 }
 
 /** The options of every query for a request: it ends with the request, and sees only what the caller may. */
-export function queryOptionsOf({ signal, caller }: RestRequest): QuestionOptions {
+export function queryOptionsOf({ signal, caller }: RestRequest): QueryOptions {
   return { signal, visible: caller?.visible, asker: { caller, operation: 'search' } };
 }

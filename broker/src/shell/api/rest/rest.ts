@@ -51,7 +51,7 @@ const INERT_HEADERS = {
   'content-security-policy': "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'",
   'x-content-type-options': 'nosniff',
 } as const;
-/** Camunda's API, and the questions that only Millrace answers. */
+/** Camunda's API, and the queries that only Millrace answers. */
 const API = /^\/(v2|millrace\/v1)\//;
 /** Server-sent events: one for every change of the read model. */
 const CHANGES_PATH = '/millrace/v1/changes';

@@ -7,11 +7,11 @@ import { SAMPLE_MS, SILENT_MS_MAX } from './follower-progress.ts';
 import { bestReports, type GroupReport, LocalReports, type ReportingReplica } from './group-reports.ts';
 import { ReplicaReadiness } from './replica-readiness.ts';
 
-/** Time between two rounds of questions while this broker is ready and nobody asks for newer answers, in milliseconds. */
+/** Time between two rounds of queries while this broker is ready and nobody asks for newer answers, in milliseconds. */
 const ROUND_MS = 5_000;
 /** Limit of the wait for an answer, in milliseconds. */
 const ANSWER_MS_MAX = 1_000;
-/** An answer is used until so many questions in a row had none. One late answer is no fault. */
+/** An answer is used until so many queries in a row had none. One late answer is no fault. */
 const UNANSWERED_MAX = 3;
 
 export interface GroupWatchParts {
@@ -36,7 +36,7 @@ export class GroupWatch {
   readonly #parts: GroupWatchParts;
   readonly #local: LocalReports;
   readonly #answers = new Map<number, ResponseOf<'groupReports'> & { readonly unanswered: number }>();
-  /** At most one question to each broker is under way, however many probes and scrapes arrive. */
+  /** At most one query to each broker is under way, however many probes and scrapes arrive. */
   readonly #asking = new Map<number, Promise<void>>();
   readonly #readiness = new Map<number, ReplicaReadiness>();
   /** For how long the leader of a partition has been known and has not reported, by the id of each such partition. */

@@ -10,7 +10,7 @@ import type { Platform } from '../../platform/platform.ts';
 import { sleep } from '../../platform/timers.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 
-/** Longest wait for brokers that do not answer, and the pause between two questions. In milliseconds. */
+/** Longest wait for brokers that do not answer, and the pause between two queries. In milliseconds. */
 const WAIT_MS_MAX = 2_000;
 const PAUSE_MS = 50;
 

@@ -12,7 +12,7 @@ import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { ResponseOf } from '../peers/requests.ts';
 import { type ClusterShape, replicasOf, zonedReplicasOf } from '../plan/distribution.ts';
 
-/** Pause between two rounds of questions, in milliseconds. */
+/** Pause between two rounds of queries, in milliseconds. */
 const PAUSE_MS = 200;
 /** Limit of the wait for an answer, in milliseconds. */
 const ANSWER_MS_MAX = 1000;
@@ -100,8 +100,8 @@ export class FirstStart {
     const shape = this.#shapeText();
     for (let round = 1; !this.#isClosed; round++) {
       const others = this.#options.others();
-      const question = { partitionId, folderId };
-      const answers = await Promise.all(others.map((member) => requests.ask(member, 'firstStart', question, ANSWER_MS_MAX)));
+      const query = { partitionId, folderId };
+      const answers = await Promise.all(others.map((member) => requests.ask(member, 'firstStart', query, ANSWER_MS_MAX)));
       const known = answers.filter((answer): answer is Answer => !isProblem(answer));
       if (known.some(({ exists }) => exists)) return undefined;
       const differing = known.find((answer) => answer.shape !== shape);

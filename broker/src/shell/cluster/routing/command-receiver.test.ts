@@ -71,7 +71,7 @@ test('a repeated command whose answer is not in the log is in doubt', async () =
   });
 });
 
-test('a result that is awaited again while an earlier question is not committed is that of the instance', async () => {
+test('a result that is awaited again while an earlier query is not committed is that of the instance', async () => {
   const { group, partition, scheduler, receiver } = await start();
   const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'pass-through' });
   const submission: Submission = {

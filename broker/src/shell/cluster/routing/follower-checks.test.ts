@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import type { QuestionOptions, ReadModel } from '../../downstream/read-model/queries.ts';
+import type { QueryOptions, ReadModel } from '../../downstream/read-model/queries.ts';
 import { refusalOfTarget } from '../../gateway/service/authorization/command-limits.ts';
 import { clusterRepairs } from '../../gateway/service/cluster-repairs.ts';
 import type { GatewayContext } from '../../gateway/service/context/gateway-context.ts';
@@ -47,7 +47,7 @@ test.each([
   { createdAt: 12n, isAllowed: false, asked: 1 },
 ])('rules with processes find a job of position $createdAt: $isAllowed', async ({ createdAt, isAllowed, asked }) => {
   const { partition, requests } = followerBehind();
-  const get = async (_collection: string, _key: string, { after = [] }: QuestionOptions): Promise<object> => ({
+  const get = async (_collection: string, _key: string, { after = [] }: QueryOptions): Promise<object> => ({
     item: after.some(({ position }) => position >= createdAt) ? {} : undefined,
   });
   const command = { valueType: 'JOB', intent: 'COMPLETE', key: 3, value: valueTypes.JOB.codec.complete({}) } as const;

@@ -11,7 +11,7 @@ import type { Logger } from '../../platform/logger.ts';
 
 /** An old leader gives up within a second after it has lost the others. Milliseconds, at the default election time-out. */
 const RIVAL_MS = 5_000;
-/** Time between two questions to a suspected member, and before the first one. Milliseconds. */
+/** Time between two queries to a suspected member, and before the first one. Milliseconds. */
 const ASK_MS = 1_000;
 
 /** What a member says, and whether it answers. */
@@ -24,9 +24,9 @@ interface Member {
 /** A member that gossip names as another leader of a partition. Times are by the monotonic clock. */
 interface Rival {
   readonly id: string;
-  /** Infinity while a question is under way. */
+  /** Infinity while a query is under way. */
   askAtMs: number;
-  /** Since when it has answered every question with yes. */
+  /** Since when it has answered every query with yes. */
   confirmedSinceMs?: number | undefined;
   isReported: boolean;
 }

@@ -112,7 +112,7 @@ export interface BatchSize {
   /** Records of about so many bytes are exported together when more of them wait. */
   readonly bytes: number;
   /**
-   * When an exporter has all records, the next one waits so long for others, in milliseconds. A question
+   * When an exporter has all records, the next one waits so long for others, in milliseconds. A query
    * that waits for a record ends the delay.
    */
   readonly delayMs: number;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ControlledCluster } from '../../../core/engine/testing/suspension.suite.ts';
 import { file, flow, path, serviceTask, tag } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { testDatabase } from './test-database.suite.ts';
 
@@ -28,9 +28,9 @@ test('a history answers without causes, and then with the last trace and the con
     const range = { term: 1, firstPosition: (writer?.position ?? 0) + 1, lastPosition: written };
     await writer?.write({ ...range, snapshot: 'no', packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
   };
-  const questions = new PartitionQuestions({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
+  const queries = new PartitionQueries({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
   const found = async (collection: 'stackTraces' | 'gatewayConditions', visible?: readonly { processIds: string[] }[]) => {
-    const { answer } = await database.read(questions.ask({ kind: 'search', collection, search: {} }, visible));
+    const { answer } = await database.read(queries.ask({ kind: 'search', collection, search: {} }, visible));
     return (answer as { readonly items: readonly { readonly item: object }[] }).items.map(({ item }) => item);
   };
   const fail = (stackTrace: string) => cluster.ask('JOB', 'FAIL', cluster.take('work'), { retries: 1, stackTrace });

@@ -1,4 +1,4 @@
-/** Questions to a cluster in which no broker has all partitions, and to a gateway without data. */
+/** Queries to a cluster in which no broker has all partitions, and to a gateway without data. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { type Cluster, startCluster } from '../../../../../test/features/cluster/cluster.ts';
@@ -8,7 +8,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
-import type { PositionToken, QuestionOptions } from './queries.ts';
+import type { PositionToken, QueryOptions } from './queries.ts';
 import { testDatabase } from './test-database.suite.ts';
 
 const { place } = testDatabase();
@@ -43,7 +43,7 @@ test('every member answers for all partitions', { timeout: 120_000 }, async () =
       })
       .toMatchObject({ recordType: 'EVENT' });
 
-  const now = (): QuestionOptions => ({ after: [...written.values()] });
+  const now = (): QueryOptions => ({ after: [...written.values()] });
   for (const { readModel, restAddress } of brokers) {
     const found = await readModel?.search('processInstances', {}, now());
     if (found === undefined || isProblem(found)) throw new Error(`Expected instances, but got: ${found?.problem}`);

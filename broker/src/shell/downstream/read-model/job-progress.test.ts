@@ -4,7 +4,7 @@ import { ControlledCluster } from '../../../core/engine/testing/suspension.suite
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { testDatabase } from './test-database.suite.ts';
 
@@ -15,7 +15,7 @@ async function started() {
   const database = await open();
   onTestFinished(() => database.close());
   const writer = (await ReadModelWriter.open(database, 1)) as ReadModelWriter;
-  const questions = new PartitionQuestions({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
+  const queries = new PartitionQueries({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
   let written = 0;
   const found = async (collection: 'jobs' | 'jobProgress' | 'jobLogs', visible?: readonly { processIds: string[] }[]) => {
     const out = new BatchWriter();
@@ -23,7 +23,7 @@ async function started() {
     const range = { term: 1, firstPosition: writer.position + 1, lastPosition: written };
     if (written > writer.position)
       await writer.write({ ...range, snapshot: 'no', packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
-    const { answer } = await database.read(questions.ask({ kind: 'search', collection, search: { page: { limit: 2_000 } } }, visible));
+    const { answer } = await database.read(queries.ask({ kind: 'search', collection, search: { page: { limit: 2_000 } } }, visible));
     return (answer as { readonly items: readonly { readonly item: object }[] }).items.map(({ item }) => item);
   };
   const take = () => {

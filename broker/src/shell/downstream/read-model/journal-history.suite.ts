@@ -5,8 +5,8 @@ import { asChild, JournalCluster, ONE_TASK } from '../../../core/engine/testing/
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
-import type { Question } from './queries/thread-messages.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
+import type { Query } from './queries/thread-messages.ts';
 import type { Statistics } from './queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { testDatabase } from './test-database.suite.ts';
@@ -20,10 +20,10 @@ interface Options {
   readonly id?: number;
 }
 
-/** Each question first writes the new records of the cluster. */
+/** Each query first writes the new records of the cluster. */
 interface History {
   readonly cluster: JournalCluster;
-  readonly ask: (question: Question, visible?: Visible) => Promise<unknown>;
+  readonly ask: (query: Query, visible?: Visible) => Promise<unknown>;
   readonly found: (
     collection: 'jobs' | 'journalEntries' | 'jobPhases' | 'timers' | 'runs',
     visible?: Visible,
@@ -44,19 +44,19 @@ async function started({ open }: ReturnType<typeof testDatabase>, options: Optio
   const database = await open();
   onTestFinished(() => database.close());
   const writer = (await ReadModelWriter.open(database, id)) as ReadModelWriter;
-  const questions = new PartitionQuestions({ number: id, partitionId: id, deploymentPartition: 1 }, database.dialect);
+  const queries = new PartitionQueries({ number: id, partitionId: id, deploymentPartition: 1 }, database.dialect);
   const write = async (records: readonly AnyRecord[], snapshot: 'no' | 'end'): Promise<void> => {
     const out = new BatchWriter();
     const range = { term: 1, firstPosition: writer.position + 1, lastPosition: cluster.records.length };
     for (const [index, record] of records.entries()) out.add({ ...record, position: range.firstPosition + index }, '');
     if (records.length > 0) await writer.write({ ...range, snapshot, packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
   };
-  const ask: History['ask'] = async (question, visible) => {
+  const ask: History['ask'] = async (query, visible) => {
     await write(
       cluster.records.slice(Math.max(0, writer.position)).flatMap(({ partitionId, record }) => (partitionId === id ? [record] : [])),
       'no',
     );
-    return (await database.read(questions.ask(question, visible))).answer;
+    return (await database.read(queries.ask(query, visible))).answer;
   };
   const found: History['found'] = async (collection, visible) =>
     ((await ask({ kind: 'search', collection, search: {} }, visible)) as { items: { item: object }[] }).items.map(({ item }) => item);

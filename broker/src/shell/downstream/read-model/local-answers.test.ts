@@ -1,11 +1,11 @@
-/** A question waits for the records that were held back while nobody read the history. */
+/** A query waits for the records that were held back while nobody read the history. */
 import { expect, test } from 'vitest';
 import type { ExportSource } from '../../partition/replica/records/export-source.ts';
 import { turn } from '../../platform/event-loop.ts';
 import type { ExporterThread } from '../exporters/exporter-thread.ts';
 import { LocalAnswers } from './local-answers.ts';
 
-/** Asks a history that lacks position 7. The refusal shows when the question goes on, and spares the test a thread. */
+/** Asks a history that lacks position 7. The refusal shows when the query goes on, and spares the test a thread. */
 async function ask() {
   const seen = { position: 0, isAnswered: false, read: [] as number[], timeOut: (): void => undefined };
   const exporter = {
@@ -38,24 +38,24 @@ async function ask() {
   return { seen, answers, answered };
 }
 
-test('a question goes on when the history has caught up', async () => {
+test('a query goes on when the history has caught up', async () => {
   const { seen, answers, answered } = await ask();
   seen.position = 7;
   answers.changed();
   await answered;
 });
 
-test('a question goes on without the records when they are late', async () => {
+test('a query goes on without the records when they are late', async () => {
   const { seen, answered } = await ask();
   seen.timeOut();
   await answered;
 });
 
-test('a question leaves the other partitions to collect', async () => {
+test('a query leaves the other partitions to collect', async () => {
   expect((await ask()).seen.read).toEqual([1]);
 });
 
-test('a new replica leaves questions to the leader until its history has caught up once', () => {
+test('a new replica leaves queries to the leader until its history has caught up once', () => {
   const seen = { role: 'learner', position: 0, lastPosition: 0, hasLeader: true };
   const exporter = { settings: { folder: '', spec: { options: {} } }, position: () => seen.position, isExporting: () => true };
   const timers = { schedule: () => () => undefined };

@@ -1,5 +1,5 @@
 /**
- * Answers questions about the partitions whose history this broker writes: those that it has a replica of, or
+ * Answers queries about the partitions whose history this broker writes: those that it has a replica of, or
  * those that it leads if all brokers write into one database.
  */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
@@ -9,17 +9,17 @@ import { sleep, type Timers } from '../../platform/timers.ts';
 import type { CatchUp } from '../exporters/collection-delay.ts';
 import type { ExporterThread } from '../exporters/exporter-thread.ts';
 import type { GivenHistory } from './copy/copied-pages.ts';
-import { QuestionThread } from './queries/query-thread.ts';
-import type { Answers, Question } from './queries/thread-messages.ts';
+import { QueryThread } from './queries/query-thread.ts';
+import type { Answers, Query } from './queries/thread-messages.ts';
 import type { PartitionNumbers } from './queries/values.ts';
-import type { PositionToken, QuestionOptions, QuestionProblem } from './queries.ts';
+import type { PositionToken, QueryOptions, QueryProblem } from './queries.ts';
 
-/** Longest wait for a position, in milliseconds, if the question does not say another. */
+/** Longest wait for a position, in milliseconds, if the query does not say another. */
 const WAIT_MS_DEFAULT = 10_000;
 /** Time between two looks whether a command was processed, in milliseconds. */
 const LOOK_MS = 20;
 /** After so many looks, a follower asks the leader again. */
-const LOOKS_PER_QUESTION = 10;
+const LOOKS_PER_QUERY = 10;
 
 interface Attached {
   readonly partition: Pick<Partition, 'status'>;
@@ -31,8 +31,8 @@ interface Attached {
 export interface LocalAnswersParts {
   readonly exporter: ExporterThread;
   readonly timers: Timers;
-  /** A question has found damage in the file of a partition. Returns what the caller is told. */
-  readonly damaged?: (partitionId: number, cause: string) => QuestionProblem;
+  /** A query has found damage in the file of a partition. Returns what the caller is told. */
+  readonly damaged?: (partitionId: number, cause: string) => QueryProblem;
   /** Asks the leader of the partition with this number. */
   readonly leaderStatus?: (number: number) => Promise<PartitionStatus> | undefined;
   /** Whether another broker leads the partition with this id. Default: none does. */
@@ -50,7 +50,7 @@ export interface PartialAnswer {
 
 export class LocalAnswers {
   readonly #parts: LocalAnswersParts;
-  readonly #thread: QuestionThread;
+  readonly #thread: QueryThread;
   /** By the number in the upper bits of keys. */
   readonly #partitions = new Map<number, Attached>();
   /** Partitions whose history is not there yet. */
@@ -59,13 +59,13 @@ export class LocalAnswers {
   readonly #goals = new Map<number, number>();
   /** They count as readers of all partitions. */
   readonly #listeners = new Set<() => void>();
-  /** Questions that wait for a position. */
+  /** Queries that wait for a position. */
   readonly #waits = new Set<() => void>();
 
   constructor(parts: LocalAnswersParts) {
     this.#parts = parts;
     const { folder, spec } = parts.exporter.settings;
-    this.#thread = new QuestionThread({ folder, url: spec.options['url'] });
+    this.#thread = new QueryThread({ folder, url: spec.options['url'] });
   }
 
   /** Includes a partition in the answers. */
@@ -107,9 +107,9 @@ export class LocalAnswers {
     const position = numbers === undefined ? 0 : this.#parts.exporter.position(numbers.partitionId);
     if (numbers === undefined || position === 0) return { problem: 'the read model is starting' };
     // Each answer says since when it is complete.
-    const question = { kind: 'get', collection: 'processInstances', key: '0' } as const;
-    const { answers, completeSinceMs = 0 } = await this.#thread.ask({ partitions: [numbers], question, visible: undefined });
-    return isProblem<QuestionProblem>(answers) ? answers : { position, completeSinceMs };
+    const query = { kind: 'get', collection: 'processInstances', key: '0' } as const;
+    const { answers, completeSinceMs = 0 } = await this.#thread.ask({ partitions: [numbers], query, visible: undefined });
+    return isProblem<QueryProblem>(answers) ? answers : { position, completeSinceMs };
   }
 
   /** Leaves a partition to other brokers until a promise resolves. */
@@ -145,16 +145,16 @@ export class LocalAnswers {
   }
 
   /** Asks these partitions, by their numbers, all of which {@link has} knows. */
-  async ask(numbers: readonly number[], question: Question, options: QuestionOptions): Promise<PartialAnswer | QuestionProblem> {
+  async ask(numbers: readonly number[], query: Query, options: QueryOptions): Promise<PartialAnswer | QueryProblem> {
     await this.#caughtUp(numbers);
     const late = await this.#reached(options);
     if (late !== undefined) return late;
     const partitions = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
     const refusal = partitions.map(({ partitionId }) => this.#parts.exporter.refusal(partitionId)).find((reason) => reason !== '');
     if (refusal !== undefined) return { kind: 'unavailable', problem: `there is no history: ${refusal}`, isLasting: true };
-    const { answers, completeSinceMs, damaged } = await this.#thread.ask({ partitions, question, visible: options.visible });
-    if (damaged !== undefined && isProblem<QuestionProblem>(answers)) return this.#parts.damaged?.(damaged, answers.problem) ?? answers;
-    return isProblem<QuestionProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
+    const { answers, completeSinceMs, damaged } = await this.#thread.ask({ partitions, query, visible: options.visible });
+    if (damaged !== undefined && isProblem<QueryProblem>(answers)) return this.#parts.damaged?.(damaged, answers.problem) ?? answers;
+    return isProblem<QueryProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
   }
 
   /** Tells the feeds of some partitions that they have a reader. Returns what they have held back while they had none. */
@@ -175,8 +175,8 @@ export class LocalAnswers {
     cancel();
   }
 
-  /** Waits for the positions that a question names. */
-  async #reached({ after = [], timeoutMs = WAIT_MS_DEFAULT, signal }: QuestionOptions): Promise<QuestionProblem | undefined> {
+  /** Waits for the positions that a query names. */
+  async #reached({ after = [], timeoutMs = WAIT_MS_DEFAULT, signal }: QueryOptions): Promise<QueryProblem | undefined> {
     if (after.length === 0) return undefined;
     const gone = new AbortController();
     const cancel = this.#parts.timers.schedule(timeoutMs, () => gone.abort());
@@ -197,7 +197,7 @@ export class LocalAnswers {
     if (attached === undefined) return;
     const { partition, source, numbers } = attached;
     for (let looks = 0; !ended.aborted && partition.status().processedPosition < Number(position); looks++) {
-      if (looks % LOOKS_PER_QUESTION === 1 && (await this.#hasAllOfLeader(attached, Number(position)))) break;
+      if (looks % LOOKS_PER_QUERY === 1 && (await this.#hasAllOfLeader(attached, Number(position)))) break;
       await sleep(this.#parts.timers, LOOK_MS);
     }
     const target = source.lastPosition;

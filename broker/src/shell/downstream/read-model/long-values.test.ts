@@ -7,7 +7,7 @@ import { createSeededRandom } from '../../platform/random.ts';
 import { LONG_VALUE_MIN } from './long-values.ts';
 import { forget, HAS_VARIABLE_PACKS } from './meta.ts';
 import { RECENT_VALUES_MAX } from './projection/variable-rows.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { change, query } from './statements.ts';
 import { event, inOrder, testDatabase } from './test-database.suite.ts';
@@ -36,9 +36,9 @@ async function openHistory() {
   let writer = await reopen();
   // These snapshots end instances, unlike real ones, and packs do not expect that.
   await database.transaction(forget(HAS_VARIABLE_PACKS));
-  const questions = new PartitionQuestions({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
+  const queries = new PartitionQueries({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
   const search = async (collection: 'variables' | 'processInstances', asked: object, defersLarge = false) => {
-    const { answer } = await database.read(questions.ask({ kind: 'search', collection, search: asked, defersLarge }, undefined));
+    const { answer } = await database.read(queries.ask({ kind: 'search', collection, search: asked, defersLarge }, undefined));
     return (answer as { readonly items: readonly { readonly item: Record<string, unknown> }[] }).items;
   };
   return {

@@ -7,15 +7,15 @@ import { oversizedFilter } from './queries/limits.ts';
 import { mergePages, mergeStatistics } from './queries/merge.ts';
 import { orderOf } from './queries/order.ts';
 import { type PlacedItem, rangeOf } from './queries/partition-queries.ts';
-import type { Answers, Question } from './queries/thread-messages.ts';
+import type { Answers, Query } from './queries/thread-messages.ts';
 import type {
   DeployedFile,
   Found,
   Freshness,
   Page,
   PositionToken,
-  QuestionOptions,
-  QuestionProblem,
+  QueryOptions,
+  QueryProblem,
   ReadModel,
   Search,
   Statistics,
@@ -32,38 +32,34 @@ export class MergedReadModel implements ReadModel {
     this.source = source;
   }
 
-  async search<C extends CollectionName>(
-    collection: C,
-    search: Search<C>,
-    options: QuestionOptions = {},
-  ): Promise<Page<C> | QuestionProblem> {
+  async search<C extends CollectionName>(collection: C, search: Search<C>, options: QueryOptions = {}): Promise<Page<C> | QueryProblem> {
     const order = orderOf(collection, search.sort);
     const range = rangeOf(search.page);
-    if (isProblem<QuestionProblem>(order)) return order;
-    if (isProblem<QuestionProblem>(range)) return range;
+    if (isProblem<QueryProblem>(order)) return order;
+    if (isProblem<QueryProblem>(range)) return range;
     const oversized = oversizedFilter(search.filter);
     if (oversized !== undefined) return oversized;
-    const question: Question = { kind: 'search', collection, search: search as Search<CollectionName>, defersLarge: true };
-    const found = await this.#ask<'search'>(question, options);
-    if (isProblem<QuestionProblem>(found)) return found;
+    const query: Query = { kind: 'search', collection, search: search as Search<CollectionName>, defersLarge: true };
+    const found = await this.#ask<'search'>(query, options);
+    if (isProblem<QueryProblem>(found)) return found;
     const isBackward = search.page?.before !== undefined;
     const page = mergePages(found.answers, order, { ...range, isBackward, mayShorten: search.mayShorten });
-    if (isProblem<QuestionProblem>(page)) return page;
+    if (isProblem<QueryProblem>(page)) return page;
     const release = answerBudget.reserve(page.items.reduce((sum, { item, bytes = 0 }) => sum + (item === undefined ? bytes : 0), 0));
     if (typeof release !== 'function') return release;
     const items = await this.#whole(collection, page.items, search.fullValues === true, options).finally(release);
-    return isProblem<QuestionProblem>(items) ? items : { ...page, items: items as Page<C>['items'], ...found.freshness };
+    return isProblem<QueryProblem>(items) ? items : { ...page, items: items as Page<C>['items'], ...found.freshness };
   }
 
-  async get<C extends CollectionName>(collection: C, key: string, options: QuestionOptions = {}): Promise<Found<C> | QuestionProblem> {
+  async get<C extends CollectionName>(collection: C, key: string, options: QueryOptions = {}): Promise<Found<C> | QueryProblem> {
     const found = await this.#ask<'get'>({ kind: 'get', collection, key }, options);
-    if (isProblem<QuestionProblem>(found)) return found;
+    if (isProblem<QueryProblem>(found)) return found;
     return { item: found.answers.find((item) => item !== undefined) as Found<C>['item'], ...found.freshness };
   }
 
-  async deployedFile(key: string, options: QuestionOptions = {}): Promise<DeployedFile | QuestionProblem> {
+  async deployedFile(key: string, options: QueryOptions = {}): Promise<DeployedFile | QueryProblem> {
     const found = await this.#ask<'file'>({ kind: 'file', key }, options);
-    if (isProblem<QuestionProblem>(found)) return found;
+    if (isProblem<QueryProblem>(found)) return found;
     const [file] = found.answers;
     return { resourceName: file?.resourceName ?? '', content: file?.content, ...found.freshness };
   }
@@ -71,14 +67,14 @@ export class MergedReadModel implements ReadModel {
   async statistics<S extends keyof Statistics>(
     name: S,
     about: Statistics[S]['about'],
-    options: QuestionOptions = {},
-  ): Promise<(Freshness & { readonly items: readonly Statistics[S]['item'][] }) | QuestionProblem> {
+    options: QueryOptions = {},
+  ): Promise<(Freshness & { readonly items: readonly Statistics[S]['item'][] }) | QueryProblem> {
     const found = oversizedFilter(about) ?? (await this.#ask<'statistics'>({ kind: 'statistics', name, about }, options));
-    if (isProblem<QuestionProblem>(found)) return found;
+    if (isProblem<QueryProblem>(found)) return found;
     const merged = mergeStatistics(name, found.answers) as unknown as readonly Statistics[S]['item'][];
     const needsCompletions = name === 'errors' && found.answers.length > 1;
     const items = needsCompletions ? await this.#withLastCompletions(merged as readonly ErrorGroup[], options) : merged;
-    return isProblem<QuestionProblem>(items) ? items : { items, ...found.freshness };
+    return isProblem<QueryProblem>(items) ? items : { items, ...found.freshness };
   }
 
   revealed(token: PositionToken): void {
@@ -98,30 +94,30 @@ export class MergedReadModel implements ReadModel {
     collection: CollectionName,
     placed: readonly PlacedItem[],
     fullValues: boolean,
-    { visible, signal, asker }: QuestionOptions,
-  ): Promise<readonly object[] | QuestionProblem> {
+    { visible, signal, asker }: QueryOptions,
+  ): Promise<readonly object[] | QueryProblem> {
     const large = placed.filter(({ item }) => item === undefined).map(({ place }) => place);
     const read = new Map<string, PlacedItem['item']>();
     for (const partition of new Set(large.map((place) => place.partition))) {
       const keys = large.filter((place) => place.partition === partition).map(({ key }) => key);
       const options = { visible, signal, asker, partitions: [partition] };
       const found = await this.#ask<'items'>({ kind: 'items', collection, keys, fullValues }, options);
-      if (isProblem<QuestionProblem>(found)) return found;
+      if (isProblem<QueryProblem>(found)) return found;
       for (const { place, item } of found.answers.flat()) read.set(`${partition} ${place.key}`, item);
     }
     return placed.map(({ item, place }) => item ?? read.get(`${place.partition} ${place.key}`)).filter((item) => item !== undefined);
   }
 
-  #ask<K extends keyof Answers>(question: Question, options: QuestionOptions): Promise<Gathered<K> | QuestionProblem> {
-    return this.source.ask(question, options) as Promise<Gathered<K> | QuestionProblem>;
+  #ask<K extends keyof Answers>(query: Query, options: QueryOptions): Promise<Gathered<K> | QueryProblem> {
+    return this.source.ask(query, options) as Promise<Gathered<K> | QueryProblem>;
   }
 
   /** Instances of all partitions pass an element, also of those without such an incident. They do not answer for the group. */
-  async #withLastCompletions(errors: readonly ErrorGroup[], options: QuestionOptions): Promise<readonly ErrorGroup[] | QuestionProblem> {
+  async #withLastCompletions(errors: readonly ErrorGroup[], options: QueryOptions): Promise<readonly ErrorGroup[] | QueryProblem> {
     const lastCompletions = new Map<string, string | null>();
     for (const processDefinitionKey of new Set(errors.map((group) => group.processDefinitionKey))) {
       const elements = await this.statistics('elements', { processDefinitionKey }, options);
-      if (isProblem<QuestionProblem>(elements)) return elements;
+      if (isProblem<QueryProblem>(elements)) return elements;
       for (const { elementId, lastCompletionTime } of elements.items)
         lastCompletions.set(`${processDefinitionKey} ${elementId}`, lastCompletionTime);
     }

@@ -6,7 +6,7 @@ import { extended, file, tag, timer, withBoundary } from '../../../core/model/te
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import type { CollectionName } from './collections.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { query } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';
@@ -31,11 +31,11 @@ const OPEN = {
 async function historyOf(fleet: EngineFleet, id: number) {
   const [database, number] = [await open(), partitionNumber(id, 1)];
   const writer = await ReadModelWriter.open(database, number);
-  const questions = new PartitionQuestions({ number, partitionId: 1, deploymentPartition: number }, database.dialect);
+  const queries = new PartitionQueries({ number, partitionId: 1, deploymentPartition: number }, database.dialect);
   let written = 0;
   const found = async (collection: string, filter: object) => {
     const { answer } = await database.read(
-      questions.ask({ kind: 'search', collection: collection as CollectionName, search: { filter } }, undefined),
+      queries.ask({ kind: 'search', collection: collection as CollectionName, search: { filter } }, undefined),
     );
     return (answer as unknown as { items: { item: Record<string, unknown> }[] }).items.map(({ item }) => item);
   };

@@ -1,7 +1,7 @@
 /** Counts of the open jobs, of which the database has an index and no total. */
 import { expect, test } from 'vitest';
 import { JOB_STATES } from './collections.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
 import { prepareSchema } from './schema.ts';
 import { put } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';
@@ -30,9 +30,9 @@ test('open jobs are counted by type and process, whatever their states and retri
       job('mail', 3, 'TIMED_OUT', 1),
     ),
   );
-  const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
+  const queries = new PartitionQueries({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
   const ask = async (about: { readonly type?: string }) => {
-    const { answer } = await database.read(questions.ask({ kind: 'statistics', name: 'jobs', about }, undefined));
+    const { answer } = await database.read(queries.ask({ kind: 'statistics', name: 'jobs', about }, undefined));
     return new Set(answer as readonly unknown[]);
   };
   const group = (type: string, processDefinitionId: string, waiting: number, retrying: number, failed: number, oldestMs?: number) => ({
@@ -70,9 +70,9 @@ test('a job with an open incident does not wait, although it has retries', async
       ...[job(5, 'TIMED_OUT', 3), incident(5, 1), job(6, 'CREATED', 3)],
     ),
   );
-  const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
+  const queries = new PartitionQueries({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
   for (const about of [{}, { type: 'pay', withLeases: true }]) {
-    const { answer } = await database.read(questions.ask({ kind: 'statistics', name: 'jobs', about }, undefined));
+    const { answer } = await database.read(queries.ask({ kind: 'statistics', name: 'jobs', about }, undefined));
     expect(answer).toMatchObject([{ waiting: 2, retrying: 0, failed: 4, suspended: 0, oldestCreationTime: new Date(5).toISOString() }]);
   }
   await database.close();

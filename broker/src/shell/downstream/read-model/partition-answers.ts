@@ -6,15 +6,15 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { type AnswerSource, type Gathered, isAboutDeployed } from './answer-source.ts';
 import type { LocalAnswers, PartialAnswer } from './local-answers.ts';
 import { withBatchInstances } from './queries/batch-filter.ts';
-import type { Answers, Question } from './queries/thread-messages.ts';
-import type { Freshness, PositionToken, QuestionOptions, QuestionProblem } from './queries.ts';
+import type { Answers, Query } from './queries/thread-messages.ts';
+import type { Freshness, PositionToken, QueryOptions, QueryProblem } from './queries.ts';
 
-/** Longest wait for a position that the question does not name itself, ms. A history that lags by more is not waited for. */
+/** Longest wait for a position that the query does not name itself, ms. A history that lags by more is not waited for. */
 const REVEALED_WAIT_MS_MAX = 5_000;
-const CHEAPEST_QUESTION: Question = { kind: 'get', collection: 'processInstances', key: '0' };
+const CHEAPEST_QUERY: Query = { kind: 'get', collection: 'processInstances', key: '0' };
 
 /** Asks another broker about one partition. */
-export type AskOther = (number: number, question: Question, options: QuestionOptions) => Promise<PartialAnswer | QuestionProblem>;
+export type AskOther = (number: number, query: Query, options: QueryOptions) => Promise<PartialAnswer | QueryProblem>;
 
 export interface PartitionAnswersParts {
   /** Numbers of all partitions of the cluster, as in the upper bits of keys. */
@@ -33,7 +33,7 @@ export class PartitionAnswers implements AnswerSource {
   readonly #othersBehindMs = new Map<number, number>();
   /** Since when the last answer about each partition was complete. Without an entry: it had all. */
   readonly #completeSinceMs = new Map<number, number>();
-  /** See `ReadModel.revealed`. By partition, until a question has waited for it. */
+  /** See `ReadModel.revealed`. By partition, until a query has waited for it. */
   readonly #revealed = new Map<number, PositionToken>();
 
   constructor(parts: PartitionAnswersParts) {
@@ -44,36 +44,36 @@ export class PartitionAnswers implements AnswerSource {
     if (token.position > (this.#revealed.get(token.partitionId)?.position ?? 0n)) this.#revealed.set(token.partitionId, token);
   }
 
-  async ask(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
-    if (this.#revealed.size > 0 && !isAboutDeployed(question)) await this.#reachRevealed(options);
-    return await this.#ask(question, options);
+  async ask(query: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
+    if (this.#revealed.size > 0 && !isAboutDeployed(query)) await this.#reachRevealed(options);
+    return await this.#ask(query, options);
   }
 
-  /** The caller has not asked for this wait, so its failure must not fail the question. */
-  async #reachRevealed({ partitions = this.#parts.partitions, after: named = [] }: QuestionOptions): Promise<void> {
+  /** The caller has not asked for this wait, so its failure must not fail the query. */
+  async #reachRevealed({ partitions = this.#parts.partitions, after: named = [] }: QueryOptions): Promise<void> {
     const after = partitions
       .flatMap((number) => this.#revealed.get(number) ?? [])
       .filter((token) => !named.some(({ partitionId, position }) => partitionId === token.partitionId && position >= token.position));
     if (after.length === 0 || this.freshness().behindMs >= REVEALED_WAIT_MS_MAX) return;
-    await this.#ask(CHEAPEST_QUESTION, { after, partitions: after.map(({ partitionId }) => partitionId), timeoutMs: REVEALED_WAIT_MS_MAX });
+    await this.#ask(CHEAPEST_QUERY, { after, partitions: after.map(({ partitionId }) => partitionId), timeoutMs: REVEALED_WAIT_MS_MAX });
     for (const token of after) if (this.#revealed.get(token.partitionId) === token) this.#revealed.delete(token.partitionId);
   }
 
-  async #ask(given: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
-    const question = await this.#withBatchInstances(given, options);
-    if (isProblem<QuestionProblem>(question)) return question;
+  async #ask(given: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
+    const query = await this.#withBatchInstances(given, options);
+    if (isProblem<QueryProblem>(query)) return query;
     const { local, askOther } = this.#parts;
-    const asked = this.#partitionsFor(options, isAboutDeployed(question));
-    if (isProblem<QuestionProblem>(asked)) return asked;
+    const asked = this.#partitionsFor(options, isAboutDeployed(query));
+    if (isProblem<QueryProblem>(asked)) return asked;
     const here = asked.filter((number) => local?.has(number) === true);
     const others = asked.filter((number) => !here.includes(number));
     if (askOther === undefined && others.length > 0) return { kind: 'unavailable', problem: 'the broker is starting' };
-    const asking = others.map((number) => ({ numbers: [number], answer: askOther?.(number, question, forPartitions(options, [number])) }));
-    if (here.length > 0) asking.push({ numbers: here, answer: local?.ask(here, question, forPartitions(options, here)) });
+    const asking = others.map((number) => ({ numbers: [number], answer: askOther?.(number, query, forPartitions(options, [number])) }));
+    if (here.length > 0) asking.push({ numbers: here, answer: local?.ask(here, query, forPartitions(options, here)) });
     const parts: PartialAnswer[] = [];
     for (const { numbers, answer } of asking) {
       const part = await answer;
-      if (isProblem<QuestionProblem>(part)) return part;
+      if (isProblem<QueryProblem>(part)) return part;
       if (part === undefined) continue;
       this.#note(numbers, part, numbers !== here);
       parts.push(part);
@@ -91,22 +91,22 @@ export class PartitionAnswers implements AnswerSource {
     return this.#parts.local?.onChange(listener) ?? (() => undefined);
   }
 
-  /** Returns a question as the partitions get it. */
-  async #withBatchInstances(question: Question, options: QuestionOptions): Promise<Question | QuestionProblem> {
-    const prepared = (filter: unknown): Promise<object | QuestionProblem> =>
+  /** Returns a query as the partitions get it. */
+  async #withBatchInstances(query: Query, options: QueryOptions): Promise<Query | QueryProblem> {
+    const prepared = (filter: unknown): Promise<object | QueryProblem> =>
       withBatchInstances(filter, async (batchOperationKey) => {
         const asked = { kind: 'statistics', name: 'batchInstances', about: { batchOperationKey } } as const;
         const found = await this.ask(asked, { ...options, partitions: undefined });
-        if (isProblem<QuestionProblem>(found)) return found;
+        if (isProblem<QueryProblem>(found)) return found;
         return (found.answers as Answers['statistics'][]).flat().map(({ processInstanceKey }) => String(processInstanceKey));
       });
-    if (question.kind === 'search' && question.collection === 'processInstances') {
-      const found = await prepared(question.search.filter);
-      return isProblem<QuestionProblem>(found) ? found : { ...question, search: { ...question.search, ...found } };
+    if (query.kind === 'search' && query.collection === 'processInstances') {
+      const found = await prepared(query.search.filter);
+      return isProblem<QueryProblem>(found) ? found : { ...query, search: { ...query.search, ...found } };
     }
-    if (question.kind !== 'statistics' || question.name !== 'elements' || !('filter' in question.about)) return question;
-    const found = await prepared(question.about.filter);
-    return isProblem<QuestionProblem>(found) ? found : { ...question, about: { ...question.about, ...found } };
+    if (query.kind !== 'statistics' || query.name !== 'elements' || !('filter' in query.about)) return query;
+    const found = await prepared(query.about.filter);
+    return isProblem<QueryProblem>(found) ? found : { ...query, about: { ...query.about, ...found } };
   }
 
   /** Remembers how fresh an answer is. It can become complete, when a history was copied. */
@@ -121,9 +121,9 @@ export class PartitionAnswers implements AnswerSource {
 
   /**
    * What was deployed is the same everywhere, so one partition is asked: the one that has written it, if
-   * the question names it, else one that this broker has.
+   * the query names it, else one that this broker has.
    */
-  #partitionsFor({ after = [], partitions }: QuestionOptions, isDeployed: boolean): readonly number[] | QuestionProblem {
+  #partitionsFor({ after = [], partitions }: QueryOptions, isDeployed: boolean): readonly number[] | QueryProblem {
     const { partitions: all, local } = this.#parts;
     const unknown = after.find(({ partitionId }) => !all.includes(partitionId));
     if (unknown !== undefined && this.#parts.hasRemovals?.() !== true)
@@ -135,7 +135,7 @@ export class PartitionAnswers implements AnswerSource {
 }
 
 /** Leaves out positions of partitions that are not asked. */
-function forPartitions(options: QuestionOptions, numbers: readonly number[]): QuestionOptions {
+function forPartitions(options: QueryOptions, numbers: readonly number[]): QueryOptions {
   return options.after === undefined
     ? options
     : { ...options, after: options.after.filter(({ partitionId }) => numbers.includes(partitionId)) };

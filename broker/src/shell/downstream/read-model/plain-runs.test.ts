@@ -21,8 +21,8 @@ import { createSeededRandom, type Random } from '../../platform/random.ts';
 import { type CollectionName, collections } from './collections.ts';
 import { SqlDatabase } from './database.ts';
 import { PlainRunCluster } from './plain-runs.suite.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
-import type { Question } from './queries/thread-messages.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
+import type { Query } from './queries/thread-messages.ts';
 import type { ReadModel } from './queries.ts';
 import { planOf, testDatabase } from './test-database.suite.ts';
 import { SummedHistory } from './time-sums/summed-history.suite.ts';
@@ -175,8 +175,8 @@ test.each([
 
 test('documents are read in their order, and by an index if a filter names a key, an id or another process', async () => {
   const { database } = (await begin()).plain;
-  const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
-  const page = await database.read(planOf(questions.ask({ kind: 'search', collection: 'variables', search: {} }, undefined)));
+  const queries = new PartitionQueries({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
+  const page = await database.read(planOf(queries.ask({ kind: 'search', collection: 'variables', search: {} }, undefined)));
   expect(page).toContainEqual(expect.stringMatching(/^USE TEMP B-TREE FOR LAST (TERM|\d TERMS) OF ORDER BY$/));
   const [key, variables] = [String(wireKey(1, 12)), [{ name: 'a', value: '1' }]];
   for (const [collection, filter] of [
@@ -189,8 +189,8 @@ test('documents are read in their order, and by an index if a filter names a key
     ['processInstances', { variables: [{ name: 'a', value: { $gt: '1' } }] }],
     ['userTasks', { processInstanceVariables: variables }],
   ] as const) {
-    const question: object = { kind: 'search', collection, search: { filter } };
-    const steps = await database.read(planOf(questions.ask(question as Question, undefined)));
+    const query: object = { kind: 'search', collection, search: { filter } };
+    const steps = await database.read(planOf(queries.ask(query as Query, undefined)));
     expect(steps.join('\n'), JSON.stringify(filter)).not.toMatch(/^SCAN [po]\b/m);
   }
 });

@@ -82,7 +82,7 @@ test.runIf(server !== undefined)('all partitions in a database share the size th
 });
 
 test.runIf(server !== undefined)(
-  'while the server is down, messages are kept, and questions say why they have no answer',
+  'while the server is down, messages are kept, and queries say why they have no answer',
   { timeout: 120_000 },
   async () => {
     const broker = await start('down', await testDatabase().place());

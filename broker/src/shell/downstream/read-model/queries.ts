@@ -1,5 +1,5 @@
 /**
- * The interface of the read model: questions about running and finished process instances, and
+ * The interface of the read model: queries about running and finished process instances, and
  * everything that belongs to them. The REST API, the page for people and the metrics are built on
  * it.
  *
@@ -16,27 +16,27 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import type { CollectionName, Fields, FieldType, Item, ItemFieldName } from './collections.ts';
 import type { OverTime } from './time-sums/over-time-types.ts';
 
-/** Answers questions. No method rejects; a {@link QuestionProblem} says why there is no answer. */
+/** Answers queries. No method rejects; a {@link QueryProblem} says why there is no answer. */
 export interface ReadModel {
   /** Returns the items of a collection that match a filter, page by page. */
-  search<C extends CollectionName>(collection: C, search: Search<C>, options?: QuestionOptions): Promise<Page<C> | QuestionProblem>;
+  search<C extends CollectionName>(collection: C, search: Search<C>, options?: QueryOptions): Promise<Page<C> | QueryProblem>;
   /**
    * Returns the item with this key (the first field of the collection), with full values. `item` is
    * undefined if there is none.
    */
-  get<C extends CollectionName>(collection: C, key: string, options?: QuestionOptions): Promise<Found<C> | QuestionProblem>;
+  get<C extends CollectionName>(collection: C, key: string, options?: QueryOptions): Promise<Found<C> | QueryProblem>;
   /**
    * Returns the file that a process definition, decision requirements, a form or a resource was
    * deployed with. `content` is undefined if there is none with this key.
    */
-  deployedFile(key: string, options?: QuestionOptions): Promise<DeployedFile | QuestionProblem>;
+  deployedFile(key: string, options?: QueryOptions): Promise<DeployedFile | QueryProblem>;
   /** Returns an answer of {@link Statistics}: counts that are grouped. */
   statistics<S extends keyof Statistics>(
     name: S,
     about: Statistics[S]['about'],
-    options?: QuestionOptions,
-  ): Promise<(Freshness & { readonly items: readonly Statistics[S]['item'][] }) | QuestionProblem>;
-  /** A caller has seen the state at this position, so later questions wait for it, unless the history lags. A proxy leaves it to clusters. */
+    options?: QueryOptions,
+  ): Promise<(Freshness & { readonly items: readonly Statistics[S]['item'][] }) | QueryProblem>;
+  /** A caller has seen the state at this position, so later queries wait for it, unless the history lags. A proxy leaves it to clusters. */
   revealed?(token: PositionToken): void;
   /** Says how old the answers are at present. */
   freshness(): Freshness;
@@ -47,8 +47,8 @@ export interface ReadModel {
   onChange(listener: () => void): () => void;
 }
 
-/** Restricts a question, or makes it wait. */
-export interface QuestionOptions {
+/** Restricts a query, or makes it wait. */
+export interface QueryOptions {
   /**
    * Waits until the read model has everything up to these positions. Each answer of a write has
    * them. At most one for each partition.
@@ -101,11 +101,11 @@ export interface PositionToken {
 }
 
 /** Why there is no answer. */
-export interface QuestionProblem extends Problem {
+export interface QueryProblem extends Problem {
   /**
-   * `invalid`: the question is not valid, and the text says why. `timeout`: the read model did not
+   * `invalid`: the query is not valid, and the text says why. `timeout`: the read model did not
    * reach the positions of `after` in time. `unavailable`: a partition has no read model at
-   * present; the question can be repeated. `denied`: the rules of a cluster behind a proxy do not allow it.
+   * present; the query can be repeated. `denied`: the rules of a cluster behind a proxy do not allow it.
    */
   readonly kind: 'invalid' | 'timeout' | 'unavailable' | 'denied';
   /** Of `unavailable`: it stays so until an operator acts. */

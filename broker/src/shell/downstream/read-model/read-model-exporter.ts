@@ -16,7 +16,7 @@ import { RetentionSchedule } from './retention-schedule.ts';
 
 /**
  * Instances that end within this time, in milliseconds, are written once and not several times. A
- * question that waits for a position ends the delay.
+ * query that waits for a position ends the delay.
  */
 const DELAY_MS = 200;
 const BATCH_BYTES = 4 * 1024 * 1024;

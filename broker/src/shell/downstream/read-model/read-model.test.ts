@@ -11,7 +11,7 @@ import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ActivatedJob, Partition } from '../../partition/replica/partition.ts';
 import { type CollectionName, collections } from './collections.ts';
-import type { PositionToken, QuestionOptions, ReadModel, VisiblePart } from './queries.ts';
+import type { PositionToken, QueryOptions, ReadModel, VisiblePart } from './queries.ts';
 import { testDatabase } from './test-database.suite.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-read-model-'));
@@ -37,7 +37,7 @@ afterAll(async () => {
 
 let last: PositionToken[] = [];
 /** Asks for everything that was written before. */
-const now = (): QuestionOptions => ({ after: last });
+const now = (): QueryOptions => ({ after: last });
 
 async function submit(command: AnyCommand): Promise<AnyRecord> {
   const answer = await partition.submit(command);
@@ -200,7 +200,7 @@ test('a filter names thousands of keys', async () => {
   expect(await search([...others, '1', '2'])).toMatchObject({ kind: 'invalid', problem: expect.stringContaining('use at most 10000') });
 });
 
-test('bad questions get a reason', async () => {
+test('bad queries get a reason', async () => {
   const wrong = [
     { filter: { processInstanceKey: 'x' } },
     { filter: { startDate: { $gt: 'yesterday' } } },

@@ -5,8 +5,8 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../cluster/peers/peer-requests.ts';
 import type { LocalAnswers, PartialAnswer } from './local-answers.ts';
 import type { AskOther } from './partition-answers.ts';
-import type { Answers, Question } from './queries/thread-messages.ts';
-import type { QuestionOptions, QuestionProblem } from './queries.ts';
+import type { Answers, Query } from './queries/thread-messages.ts';
+import type { QueryOptions, QueryProblem } from './queries.ts';
 
 /** Longest wait for an answer, in milliseconds, besides the wait for a position. */
 const ANSWER_MS_MAX = 10_000;
@@ -21,30 +21,30 @@ interface ReplicaLocations {
 
 /** Answers other brokers from the replicas of this one. */
 export function answerQueries(requests: PeerRequests, local: LocalAnswers): void {
-  requests.answer('query', async (_from, { number, question, visible, timeoutMs, after }) => {
+  requests.answer('query', async (_from, { number, question: query, visible, timeoutMs, after }) => {
     if (!local.has(number))
       return {
         refusal: { kind: 'unavailable', problem: `this broker does not answer for partition ${number} at present` },
         isAbsent: true,
       };
     const positions = after.map(({ partitionId, position }) => ({ partitionId, position: BigInt(position) }));
-    const answer = await local.ask([number], question, { visible, timeoutMs, after: positions });
-    return isProblem<QuestionProblem>(answer) ? { refusal: answer } : { ...answer, answers: answer.answers.map(toJson) };
+    const answer = await local.ask([number], query, { visible, timeoutMs, after: positions });
+    return isProblem<QueryProblem>(answer) ? { refusal: answer } : { ...answer, answers: answer.answers.map(toJson) };
   });
 }
 
 /** Returns a function that asks the leader of a partition, or another replica if the leader cannot answer. */
 export function remoteQueries(requests: PeerRequests, topology: ReplicaLocations, clusterId: number): AskOther {
-  return async (number, question, { visible, timeoutMs, after = [] }) => {
+  return async (number, query, { visible, timeoutMs, after = [] }) => {
     const id = number - partitionNumber(clusterId, 0);
     const positions = after.map(({ partitionId, position }) => ({ partitionId, position: String(position) }));
-    const query = { number, question, visible, timeoutMs, after: positions };
+    const request = { number, question: query, visible, timeoutMs, after: positions };
     const waitMs = ANSWER_MS_MAX + (after.length === 0 ? 0 : (timeoutMs ?? ANSWER_MS_MAX));
     // The reason of a broker that has the history says more than silence, and silence more than a broker without it.
-    let refusal: QuestionProblem | undefined;
+    let refusal: QueryProblem | undefined;
     let silence: string | undefined;
     for (const broker of topology.othersWith(id)) {
-      const found = await requests.ask(broker, 'query', query, waitMs);
+      const found = await requests.ask(broker, 'query', request, waitMs);
       if (isProblem(found)) silence ??= `broker ${broker} does not answer: ${found.problem}`;
       else if (!('refusal' in found)) return { ...found, answers: found.answers.map(fromJson) };
       else if (found.refusal.kind !== 'unavailable') return found.refusal;
@@ -71,11 +71,12 @@ function isFile(answer: Answer | null): answer is File {
   return typeof answer === 'object' && answer !== null && 'content' in answer && 'resourceName' in answer;
 }
 
-interface Query {
+interface QueryRequest {
   /** The number in the upper bits of the partition's keys. */
   readonly number: number;
-  readonly question: Question;
-  readonly visible: QuestionOptions['visible'];
+  /** The query. Brokers of all releases know it by this name. */
+  readonly question: Query;
+  readonly visible: QueryOptions['visible'];
   readonly timeoutMs: number | undefined;
   /** Positions in decimal digits. */
   readonly after: readonly { readonly partitionId: number; readonly position: string }[];
@@ -84,10 +85,10 @@ interface Query {
 /** The content of files is in base64. `isAbsent`: the broker does not keep this history. */
 type QueryResult =
   | (Omit<PartialAnswer, 'answers'> & { readonly answers: readonly unknown[] })
-  | { readonly refusal: QuestionProblem; readonly isAbsent?: boolean };
+  | { readonly refusal: QueryProblem; readonly isAbsent?: boolean };
 
 declare module '../../cluster/peers/requests.ts' {
   interface Exchanges {
-    query: Exchange<Query, QueryResult>;
+    query: Exchange<QueryRequest, QueryResult>;
   }
 }

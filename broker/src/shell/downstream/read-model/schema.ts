@@ -324,7 +324,7 @@ INSERT INTO meta VALUES ('${HAS_REMOVED_RUNS}', '1');
 export interface SchemaUpgrade {
   /**
    * The upgrade waits for this feature level, so that a broker can go back to the older build with its history. Until then,
-   * projections and questions must do without what it adds. Those up to the lowest level of this build are made at once.
+   * projections and queries must do without what it adds. Those up to the lowest level of this build are made at once.
    */
   readonly level: number;
   readonly script: string;

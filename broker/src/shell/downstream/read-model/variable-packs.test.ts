@@ -17,8 +17,8 @@ import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../platform/random.ts';
 import { SqlDatabase } from './database.ts';
 import { forget, HAS_CHECKSUMS, HAS_RUN_DOCUMENTS } from './meta.ts';
-import { PartitionQuestions } from './queries/partition-queries.ts';
-import type { Question } from './queries/thread-messages.ts';
+import { PartitionQueries } from './queries/partition-queries.ts';
+import type { Query } from './queries/thread-messages.ts';
 import type { ReadModel } from './queries.ts';
 import { sqliteDialect } from './sqlite-dialect.ts';
 import { put, query } from './statements.ts';
@@ -102,7 +102,7 @@ async function randomHistories(seed: number) {
   return histories;
 }
 
-/** Returns the questions with different answers. */
+/** Returns the queries with different answers. */
 async function differences(packed: ReadModel, full: ReadModel, seed: number): Promise<readonly string[]> {
   const random = createSeededRandom(seed);
   const wrong: string[] = [];
@@ -207,10 +207,10 @@ const INDEXED: readonly object[] = [
   { kind: 'search', collection: 'processInstances', search: { filter: { variables: [{ name: 'a', value: { $gt: '1' } }] } } },
 ];
 
-test.each(INDEXED)('packs are found by an index: %j', async (question) => {
+test.each(INDEXED)('packs are found by an index: %j', async (asked) => {
   const { database } = await openHistory(true);
-  const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
-  const steps = await database.read(planOf(questions.ask(question as Question, undefined)));
+  const queries = new PartitionQueries({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
+  const steps = await database.read(planOf(queries.ask(asked as Query, undefined)));
   const reads = steps.filter((step) => /^\w+ p\b|^SEARCH w\b/.test(step));
   expect(new Set(reads.map((step) => step.split(' ')[0]))).toEqual(new Set(['SEARCH']));
 });

@@ -1,9 +1,9 @@
 /** For callers inside the broker that add to the filter of a client, or need more than a page. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { CollectionName, Item } from './collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel, Search } from './queries.ts';
+import type { Filter, QueryOptions, QueryProblem, ReadModel, Search } from './queries.ts';
 
-/** Items that are read with one question. */
+/** Items that are read with one query. */
 const PAGE = 5_000;
 
 /** Returns the filter of items that match two filters, also where both name the same field. */
@@ -23,8 +23,8 @@ export async function allItems<C extends CollectionName>(
   collection: C,
   search: WholeSearch<C>,
   max: number,
-  options: QuestionOptions,
-): Promise<readonly Item<C>[] | QuestionProblem> {
+  options: QueryOptions,
+): Promise<readonly Item<C>[] | QueryProblem> {
   const found: Item<C>[] = [];
   return (await visitAll(readModel, collection, { ...search, visit: (item) => found.push(item) }, max, options)) ?? found;
 }
@@ -35,13 +35,13 @@ export async function visitAll<C extends CollectionName>(
   collection: C,
   { isWanted, visit, ...search }: WholeSearch<C> & { readonly visit: (item: Item<C>) => void },
   max: number,
-  options: QuestionOptions,
-): Promise<QuestionProblem | undefined> {
+  options: QueryOptions,
+): Promise<QueryProblem | undefined> {
   let count = 0;
   for (let after: string | undefined; ;) {
     const limit = Math.min(PAGE, max - count);
     const page = await readModel.search(collection, { ...search, page: { limit, after }, mayShorten: true }, options);
-    if (isProblem<QuestionProblem>(page)) return page;
+    if (isProblem<QueryProblem>(page)) return page;
     const items = isWanted === undefined ? page.items : page.items.filter(isWanted);
     for (const item of items) visit(item);
     count += items.length;

@@ -32,7 +32,7 @@ export class MovedCommands {
     ]);
   }
 
-  /** The ways to the same clusters, for questions. */
+  /** The ways to the same clusters, for queries. */
   async channels(): Promise<ReadonlyMap<number, Channel>> {
     return new Map((await this.#otherEntries()).map((entry) => [entry.id, this.#clusters.remote(entry).channel]));
   }

@@ -22,7 +22,7 @@ import { highestOf } from './utilization.ts';
 
 /** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
 const REPORT_MS = 400;
-/** Time-out of the question for a broker's process id, in milliseconds. */
+/** Time-out of the query for a broker's process id, in milliseconds. */
 const PROCESS_MS = 1_000;
 /** Time-out of all else, in milliseconds. */
 const ANSWER_MS = 4_000;

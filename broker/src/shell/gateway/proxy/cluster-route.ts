@@ -186,7 +186,7 @@ export class ClusterRoute implements ProxiedCluster {
     backend.retire(() => channel.close());
   }
 
-  /** `revision`: the newest one that any cluster has reported. `asked`: the entry when the question was sent. */
+  /** `revision`: the newest one that any cluster has reported. `asked`: the entry when the query was sent. */
   reported(report: ClusterReport, revision: bigint, asked: FleetEntry): void {
     this.#askedIdentity = asked.identity;
     this.report = report;

@@ -37,7 +37,7 @@ export class FleetClusters implements Clusters {
   readonly #listeners = new Set<() => void>();
   /** Of all clusters, and of those that are not foreign. */
   readonly #rotations = { any: new Rotation<ClusterRoute>(), own: new Rotation<ClusterRoute>() };
-  /** The open question to each cluster, and the one that follows it. */
+  /** The open query to each cluster, and the one that follows it. */
   readonly #asking = new Map<ClusterRoute, { readonly now: Promise<boolean>; next?: Promise<boolean> }>();
   /** Clusters that have left the list, and may still have open commands. */
   readonly #removed = new Set<ClusterRoute>();

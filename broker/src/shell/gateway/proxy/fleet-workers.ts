@@ -1,5 +1,5 @@
 /**
- * Answers questions about workers in a proxy: its own workers, and what its clusters know. Proxies do not know each other,
+ * Answers queries about workers in a proxy: its own workers, and what its clusters know. Proxies do not know each other,
  * so the workers of another one are seen only by what it asks of the clusters.
  */
 

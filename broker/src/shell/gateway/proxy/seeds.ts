@@ -75,7 +75,7 @@ export class Seeds {
     return { problem: `the fleet cannot be founded: ${answer.problem}`, isLasting: LASTING.has(answer.code) };
   }
 
-  /** Drops the connections. The next question makes them again. */
+  /** Drops the connections. The next query makes them again. */
   rest(): void {
     for (const { channel } of this.#seeds) channel.reset('the list is known');
   }

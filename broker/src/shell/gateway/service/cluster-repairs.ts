@@ -31,7 +31,7 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
     async refreshPartitions() {
       const { router } = context();
       const deployment = router.deployment();
-      // A leader that does not answer fails the question for its position.
+      // A leader that does not answer fails the query for its position.
       const told = isProblem(deployment) ? undefined : await deployment.leaderStatus?.().catch(() => undefined);
       if ((told?.partitionCount ?? 0) <= router.all.length) return undefined;
       return refuse(status.UNAVAILABLE, `the gateway is not yet aware of all ${told?.partitionCount} partitions: repeat the call`, {

@@ -8,7 +8,7 @@ import { turn } from '../../platform/event-loop.ts';
  * background seem slow, too, because the thread hears of their end later.
  */
 const SHARED_MS_MAX = 0.5;
-/** The same for a thread whose work waits for the sync anyway. Only questions and health checks are held up. */
+/** The same for a thread whose work waits for the sync anyway. Only queries and health checks are held up. */
 const ALONE_MS_MAX = 10;
 /**
  * A larger batch counts as other work, in bytes. About as many commands come during its sync, and the thread can read

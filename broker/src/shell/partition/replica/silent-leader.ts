@@ -1,6 +1,6 @@
-/** The error of a question that only the leader of a partition can answer, when it does not. */
+/** The error of a query that only the leader of a partition can answer, when it does not. */
 
-/** The same question can succeed later, or at another broker. */
+/** The same query can succeed later, or at another broker. */
 export class SilentLeader extends Error {
   override readonly name = 'SilentLeader';
 

@@ -72,7 +72,7 @@ test('without places, a cluster may have an earlier release, and gets no start',
   expect(new Set(places(fleet))).toEqual(new Set(['0.1']));
 });
 
-test('a silent cluster delays a start by one question, and a draining one passes its own on', () => {
+test('a silent cluster delays a start by one query, and a draining one passes its own on', () => {
   const fleet = fleetOf([1, 1, 1], [100, 100, 0]);
   fleet.change({ 0: 'draining' });
   fleet.cut.add(1);

@@ -60,7 +60,7 @@ async function itemsOf(
   return accepted((seen && refusalOfScope(operations[name], caller, seen.tenantId, seen.processDefinitionId)) ?? items);
 }
 
-/** Returns the options of a question that asks only the source of a move. Throws if the move cannot begin. */
+/** Returns the options of a query that asks only the source of a move. Throws if the move cannot begin. */
 async function sourceOf(plan: BatchPlan, request: RestRequest, { gateway: { fleet, cluster } }: HistoryContext) {
   const clusters = fleet && accepted(await fleet.listClusters({ localOnly: false }, requesterOf(request)));
   return { partitions: accepted(sourcePartitions(plan, clusters, cluster.clusterId)), isPartial: false };
@@ -112,8 +112,7 @@ export async function changeBatch(
   context: HistoryContext,
 ): Promise<WrittenBatch> {
   const scope = scopeOf(operations[name], request.caller);
-  const find: BatchChange['find'] = (question) =>
-    ask(request, context, (readModel, options) => question(readModel, { ...options, ...scope }));
+  const find: BatchChange['find'] = (query) => ask(request, context, (readModel, options) => query(readModel, { ...options, ...scope }));
   return accepted(await context.gateway.repairs.changeBatch({ ...wanted, find }, requesterOf(request)));
 }
 

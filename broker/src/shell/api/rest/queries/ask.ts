@@ -7,15 +7,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { plainResult } from '../../../../core/protocol/run-result.ts';
 import { type CollectionName, collections, type Item } from '../../../downstream/read-model/collections.ts';
 import type { ItemField } from '../../../downstream/read-model/field.ts';
-import type {
-  Filter,
-  Freshness,
-  Page,
-  QuestionOptions,
-  QuestionProblem,
-  ReadModel,
-  Search,
-} from '../../../downstream/read-model/queries.ts';
+import type { Filter, Freshness, Page, QueryOptions, QueryProblem, ReadModel, Search } from '../../../downstream/read-model/queries.ts';
 import { allItems, both } from '../../../downstream/read-model/whole-searches.ts';
 import { NO_HISTORY, refusalOfQuery } from '../../../gateway/service/dispatch/queries.ts';
 import { invalidRequest, RequestError, refusedRequest } from '../../http/problem-document.ts';
@@ -26,11 +18,11 @@ import { csvPage } from './csv.ts';
 import { MovedReadModel } from './moved-read-model.ts';
 import { newerMembers, withNewerMembers } from './newer-members.ts';
 
-/** Header of a question: it waits until the answer has everything up to these positions. */
+/** Header of a query: it waits until the answer has everything up to these positions. */
 export const AFTER_HEADER = 'millrace-after';
-/** Header of a question to a proxy: with `true`, it is answered without the clusters that cannot be asked. */
+/** Header of a query to a proxy: with `true`, it is answered without the clusters that cannot be asked. */
 const PARTIAL_HEADER = 'millrace-partial';
-/** Header of a question: with `false`, its keys mean only the items that have them, also if these have moved. */
+/** Header of a query: with `false`, its keys mean only the items that have them, also if these have moved. */
 const FOLLOW_HEADER = 'millrace-follow-moves';
 const CSV = 'text/csv';
 /** Items of a CSV answer if the request has no limit. */
@@ -70,10 +62,10 @@ const OWN_WRITES_WAIT_MS = 1_000;
 export async function ask<T extends Freshness>(
   request: RestRequest,
   context: HistoryContext,
-  question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
+  query: (readModel: ReadModel, options: QueryOptions) => Promise<T | QueryProblem>,
   oldKeys?: OldKeys,
 ): Promise<T> {
-  const answer = await read(request, context, question, oldKeys);
+  const answer = await read(request, context, query, oldKeys);
   request.answeredWith(answer);
   return answer;
 }
@@ -85,14 +77,14 @@ export async function ask<T extends Freshness>(
 export async function read<T extends object>(
   request: RestRequest,
   context: HistoryContext,
-  question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
+  query: (readModel: ReadModel, options: QueryOptions) => Promise<T | QueryProblem>,
   oldKeys: OldKeys = request.header(FOLLOW_HEADER) === 'false' ? 'literal' : 'followed',
 ): Promise<T> {
   const { readModel: literal } = context;
   if (literal === undefined) throw refusedRequest(NO_HISTORY);
   const readModel = oldKeys === 'literal' ? literal : new MovedReadModel(literal, context, oldKeys === 'both');
   const isPartial = request.header(PARTIAL_HEADER) === 'true';
-  const onMissing: QuestionOptions['onMissing'] = (missingClusters) =>
+  const onMissing: QueryOptions['onMissing'] = (missingClusters) =>
     request.answeredWith({ behindMs: 0, completeSince: null, missingClusters });
   const common = { ...queryOptionsOf(request), isPartial, onMissing };
   if (common.visible?.every(({ tenantIds, processIds }) => (tenantIds ?? processIds) !== undefined) === true)
@@ -101,19 +93,19 @@ export async function read<T extends object>(
   if (header !== undefined) {
     const after = positionsFrom(header);
     if (after === undefined) throw invalidRequest(`the header ${AFTER_HEADER} is '${header}': use partition=position`);
-    return answered(await question(readModel, { ...common, after }));
+    return answered(await query(readModel, { ...common, after }));
   }
-  const answer = await question(readModel, { ...common, after: request.written, timeoutMs: OWN_WRITES_WAIT_MS });
-  if (!isProblem<QuestionProblem>(answer)) return answer;
+  const answer = await query(readModel, { ...common, after: request.written, timeoutMs: OWN_WRITES_WAIT_MS });
+  if (!isProblem<QueryProblem>(answer)) return answer;
   // A remembered position may have outlived its partition. The client has not sent it, so it must not fail the query.
   const mayBeStale = answer.kind === 'invalid' && request.written.length > 0;
-  const plain = answered(mayBeStale || answer.kind === 'timeout' ? await question(readModel, common) : answer);
+  const plain = answered(mayBeStale || answer.kind === 'timeout' ? await query(readModel, common) : answer);
   if (mayBeStale) request.forgetWritten?.();
   return plain;
 }
 
-function answered<T extends object>(answer: T | QuestionProblem): T {
-  if (isProblem<QuestionProblem>(answer)) throw refusedRequest(refusalOfQuery(answer));
+function answered<T extends object>(answer: T | QueryProblem): T {
+  if (isProblem<QueryProblem>(answer)) throw refusedRequest(refusalOfQuery(answer));
   return answer;
 }
 

@@ -1,4 +1,4 @@
-/** Questions about decisions: definitions, requirements with their DMN files, and evaluations. */
+/** Queries about decisions: definitions, requirements with their DMN files, and evaluations. */
 import { JsonText, type Operation, writeJson } from '../operation.ts';
 import { evaluatedInput, type MatchedRule, matchedRule, matchedRuleOf } from '../operations/evaluation.ts';
 import { list, text } from '../shape.ts';
@@ -16,7 +16,7 @@ const decisionInstance = {
   ],
 };
 
-export const decisionQuestions: readonly Operation[] = [
+export const decisionQueries: readonly Operation[] = [
   search({
     id: 'searchDecisionDefinitions',
     path: '/decision-definitions/search',

@@ -1,4 +1,4 @@
-/** Questions about what is deployed: process definitions with diagram, form and counts; other files. */
+/** Queries about what is deployed: process definitions with diagram, form and counts; other files. */
 import { attribute, bpmnChildren, extension, extensions } from '../../../../core/model/xml/xml-element.ts';
 import { decodeStoredXml } from '../../../../core/model/xml/xml-encoding.ts';
 import { readXml } from '../../../../core/model/xml/xml-reader.ts';
@@ -51,7 +51,7 @@ export async function startForm(processDefinitionKey: string, request: RestReque
   return forms.items[0] && (await formOf(forms.items[0].formKey, request, context));
 }
 
-export const definitionQuestions: readonly Operation[] = [
+export const definitionQueries: readonly Operation[] = [
   search({
     id: 'searchProcessDefinitions',
     path: '/process-definitions/search',

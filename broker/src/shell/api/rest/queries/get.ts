@@ -6,7 +6,7 @@ import { type Described, type HistoryContext, type Operation, type RestRequest, 
 import { ask, asker, fieldNames, itemSchema, projected } from './ask.ts';
 import { withNewerMembers } from './newer-members.ts';
 
-/** A question for one item. The path has one placeholder: its key. */
+/** A query for one item. The path has one placeholder: its key. */
 export interface GetOperation extends Described {
   readonly collection: CollectionName;
   /** Fields of the collection that the API does not have. */

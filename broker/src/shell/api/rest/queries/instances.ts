@@ -1,4 +1,4 @@
-/** Questions about process instances, and about their elements, variables, incidents, jobs and subscriptions. */
+/** Queries about process instances, and about their elements, variables, incidents, jobs and subscriptions. */
 import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { type Operation, writeJson } from '../operation.ts';
 import { integer, key, list, object, text } from '../shape.ts';
@@ -33,7 +33,7 @@ const FLOWS_MAX = 10_000;
 
 export const elementCounts = object({ elementId: text, active: integer, canceled: integer, incidents: integer, completed: integer });
 
-const treeQuestions: readonly Operation[] = [
+const treeQueries: readonly Operation[] = [
   {
     id: 'getProcessInstanceCallHierarchy',
     method: 'GET',
@@ -92,7 +92,7 @@ export function countsOf({
   return { elementId, active, canceled, incidents, completed };
 }
 
-export const instanceQuestions: readonly Operation[] = [
+export const instanceQueries: readonly Operation[] = [
   search({
     id: 'searchProcessInstances',
     path: '/process-instances/search',
@@ -107,7 +107,7 @@ export const instanceQuestions: readonly Operation[] = [
     collection: 'processInstances',
     without: OURS.processInstances,
   }),
-  ...treeQuestions,
+  ...treeQueries,
   search({
     id: 'searchProcessInstanceIncidents',
     path: '/process-instances/{processInstanceKey}/incidents/search',

@@ -36,7 +36,7 @@ export const ENDED_BY_MOVE: { readonly [C in CollectionName]?: { readonly state:
   messageSubscriptions: { state: ['messageSubscriptionState', 'DELETED'], time: 'lastUpdatedDate' },
 };
 
-/** A key in a question. */
+/** A key in a query. */
 export interface NamedKey {
   readonly field: string;
   readonly key: string;

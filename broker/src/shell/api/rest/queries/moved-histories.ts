@@ -1,5 +1,5 @@
 /**
- * The histories that one question reads when it follows moves. A proxy has those of all clusters. A broker has its own, and asks
+ * The histories that one query reads when it follows moves. A proxy has those of all clusters. A broker has its own, and asks
  * another cluster as a proxy does once a key leads there, so the rules of both apply to the caller.
  */
 import { clusterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
@@ -9,8 +9,8 @@ import { RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.
 import type { AnswerSource, Gathered } from '../../../downstream/read-model/answer-source.ts';
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
 import type { LooseFilter } from '../../../downstream/read-model/queries/conditions.ts';
-import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
-import type { PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Query } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { PositionToken, QueryOptions, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import type { Channel } from '../../../gateway/fleet/channel.ts';
 import { definitionKeysOf } from '../../../gateway/fleet/definition-keys.ts';
 import { oldestOf } from '../../../gateway/proxy/queries/change-notices.ts';
@@ -23,7 +23,7 @@ export class MovedHistories {
   readonly #own: ReadModel;
   readonly #context: HistoryContext;
   readonly #abroad = new Map<number, Channel>();
-  /** By partition: a position behind the arrivals that questions rely on. */
+  /** By partition: a position behind the arrivals that queries rely on. */
   readonly #arrivals = new Map<number, PositionToken>();
 
   constructor(own: ReadModel, context: HistoryContext) {
@@ -36,7 +36,7 @@ export class MovedHistories {
     return this.#abroad.size > 0;
   }
 
-  /** Makes later questions see the arrivals of these keys. Resolves with a refusal if a partition that exists cannot be asked. */
+  /** Makes later queries see the arrivals of these keys. Resolves with a refusal if a partition that exists cannot be asked. */
   async include(keys: readonly string[]): Promise<Refusal | undefined> {
     const ofEachPartition = new Map(keys.map((key) => [partitionOfKey(BigInt(key)), BigInt(key)]));
     const positions = await Promise.all([...ofEachPartition.values()].map((key) => this.#positionOf(key)));
@@ -59,7 +59,7 @@ export class MovedHistories {
   }
 
   /** Returns options that also wait for the arrivals. */
-  awaiting(options: QuestionOptions): QuestionOptions {
+  awaiting(options: QueryOptions): QueryOptions {
     if (this.#arrivals.size === 0) return options;
     const tokens = [...(options.after ?? []), ...this.#arrivals.values()].sort((one, other) => Number(one.position - other.position));
     return { ...options, after: [...new Map(tokens.map((token) => [token.partitionId, token])).values()] };
@@ -70,7 +70,7 @@ export class MovedHistories {
     if (!this.isAbroad || !(this.#own instanceof MergedReadModel)) return this.#own;
     const { source } = this.#own;
     return new MergedReadModel({
-      ask: (question, options) => this.#ask(source, question, wanted, options),
+      ask: (query, options) => this.#ask(source, query, wanted, options),
       freshness: () => source.freshness(),
       onChange: (listener) => source.onChange(listener),
     });
@@ -92,19 +92,19 @@ export class MovedHistories {
     return refuse(response.code, `cluster ${clusterOfKey(key)}: ${response.problem}`);
   }
 
-  async #ask(own: AnswerSource, question: Question, wanted: LooseFilter | undefined, options: QuestionOptions) {
+  async #ask(own: AnswerSource, query: Query, wanted: LooseFilter | undefined, options: QueryOptions) {
     const ownId = this.#context.gateway.cluster.clusterId;
     const isOwn = (partition: number): boolean => !this.#abroad.has(clusterOfPartition(partition));
     const partitions = options.partitions?.filter(isOwn);
     const after = options.after?.filter(({ partitionId }) => isOwn(partitionId));
     const others = [...this.#abroad].filter(([id]) => options.partitions?.some((one) => clusterOfPartition(one) === id) ?? true);
     const results = await Promise.all([
-      ...(partitions?.length === 0 ? [] : [own.ask(question, { ...options, partitions, after })]),
+      ...(partitions?.length === 0 ? [] : [own.ask(query, { ...options, partitions, after })]),
       ...others.map(([id, channel]) =>
-        askCluster({ id, channel, definitionKeys: definitionKeysOf(id, ownId) }, narrowed(question, wanted), options),
+        askCluster({ id, channel, definitionKeys: definitionKeysOf(id, ownId) }, narrowed(query, wanted), options),
       ),
     ]);
-    const problem = results.find((result) => isProblem<QuestionProblem>(result));
+    const problem = results.find((result) => isProblem<QueryProblem>(result));
     if (problem !== undefined) return problem;
     const all = results as readonly Gathered[];
     const freshnesses = all.map(({ freshness }) => freshness);
@@ -116,9 +116,9 @@ function isGone({ code }: Refusal): boolean {
   return code === status.NOT_FOUND || code === status.INVALID_ARGUMENT;
 }
 
-function narrowed(question: Question, wanted: LooseFilter | undefined): Question {
-  if (wanted === undefined) return question;
+function narrowed(query: Query, wanted: LooseFilter | undefined): Query {
+  if (wanted === undefined) return query;
   const within = <T extends object>(about: T): T => ('filter' in about ? { ...about, filter: { $and: [about.filter, wanted] } } : about);
-  if (question.kind === 'search') return { ...question, search: within(question.search) };
-  return question.kind === 'statistics' ? { ...question, about: within(question.about) } : question;
+  if (query.kind === 'search') return { ...query, search: within(query.search) };
+  return query.kind === 'statistics' ? { ...query, about: within(query.about) } : query;
 }

@@ -9,8 +9,8 @@ import type {
   Found,
   Freshness,
   Page,
-  QuestionOptions,
-  QuestionProblem,
+  QueryOptions,
+  QueryProblem,
   ReadModel,
   Search,
   Statistics,
@@ -20,7 +20,7 @@ import { keysIn, type Movable, type NamedKey, OWN_KEYS, withLaterKeys } from './
 import { MovedHistories } from './moved-histories.ts';
 import { LostTrail, MovedTrails, mayHaveLeft } from './moved-trails.ts';
 
-/** Most times that a question is repeated because its instances have moved on meanwhile. */
+/** Most times that a query is repeated because its instances have moved on meanwhile. */
 const REPEATS_MAX = 10;
 
 /** The collection whose filter a statistic takes. */
@@ -33,12 +33,12 @@ const FILTERED: { readonly [S in keyof Statistics]?: CollectionName } = {
 
 type Counts<S extends keyof Statistics> = Freshness & { readonly items: readonly Statistics[S]['item'][] };
 
-/** What the repetition of a question knows. */
+/** What the repetition of a query knows. */
 interface Followed {
   readonly histories: MovedHistories;
   readonly trails: MovedTrails;
   readonly named: readonly NamedKey[];
-  readonly options: QuestionOptions;
+  readonly options: QueryOptions;
 }
 
 export class MovedReadModel implements ReadModel {
@@ -53,11 +53,7 @@ export class MovedReadModel implements ReadModel {
     this.#keepsEnded = keepsEnded;
   }
 
-  async search<C extends CollectionName>(
-    collection: C,
-    search: Search<C>,
-    options: QuestionOptions = {},
-  ): Promise<Page<C> | QuestionProblem> {
+  async search<C extends CollectionName>(collection: C, search: Search<C>, options: QueryOptions = {}): Promise<Page<C> | QueryProblem> {
     return await this.#follow(await this.#plain.search(collection, search, options), search.filter, options, (followed) => {
       // At its own address, a cluster goes on listing the instances that have left it.
       const keepsEnded = this.#keepsEnded || (collection === 'processInstances' && followed.histories.isAbroad);
@@ -66,15 +62,15 @@ export class MovedReadModel implements ReadModel {
     });
   }
 
-  async get<C extends CollectionName>(collection: C, key: string, options: QuestionOptions = {}): Promise<Found<C> | QuestionProblem> {
+  async get<C extends CollectionName>(collection: C, key: string, options: QueryOptions = {}): Promise<Found<C> | QueryProblem> {
     const first = await this.#plain.get(collection, key, options);
-    if (isProblem<QuestionProblem>(first) || !Object.hasOwn(OWN_KEYS, collection)) return first;
+    if (isProblem<QueryProblem>(first) || !Object.hasOwn(OWN_KEYS, collection)) return first;
     if (first.item !== undefined && !mayHaveLeft(collection as Movable, first.item)) return first;
-    const read = ({ histories, trails, options: later }: Followed): Promise<Found<C> | QuestionProblem> =>
+    const read = ({ histories, trails, options: later }: Followed): Promise<Found<C> | QueryProblem> =>
       histories.readModel().get(collection, trails.present(key), later);
     // A read needs only the present key, so it does not search the places between.
     const found = await this.#follow(first, { [OWN_KEYS[collection as Movable]]: key }, options, read, false);
-    if (!isProblem<QuestionProblem>(found)) return found.item === undefined ? first : found;
+    if (!isProblem<QueryProblem>(found)) return found.item === undefined ? first : found;
     // A broker can at least say where the instance has gone.
     const isBroker = this.#context.otherClusters !== undefined;
     return isBroker && collection === 'processInstances' && first.item !== undefined && found.kind !== 'timeout' ? first : found;
@@ -83,8 +79,8 @@ export class MovedReadModel implements ReadModel {
   async statistics<S extends keyof Statistics>(
     name: S,
     about: Statistics[S]['about'],
-    options: QuestionOptions = {},
-  ): Promise<Counts<S> | QuestionProblem> {
+    options: QueryOptions = {},
+  ): Promise<Counts<S> | QueryProblem> {
     const first = await this.#plain.statistics(name, about, options);
     const { filter: given, processInstanceKey }: LooseFilter = isObject(about) ? about : {};
     if (typeof processInstanceKey === 'string')
@@ -101,7 +97,7 @@ export class MovedReadModel implements ReadModel {
     });
   }
 
-  deployedFile(key: string, options?: QuestionOptions): Promise<DeployedFile | QuestionProblem> {
+  deployedFile(key: string, options?: QueryOptions): Promise<DeployedFile | QueryProblem> {
     return this.#plain.deployedFile(key, options);
   }
 
@@ -115,13 +111,13 @@ export class MovedReadModel implements ReadModel {
 
   /** An answer holds if no key of its filter has moved by the time after it. The first one has checked the filter. */
   async #follow<T extends object>(
-    first: T | QuestionProblem,
+    first: T | QueryProblem,
     filter: unknown,
-    options: QuestionOptions,
-    again: (followed: Followed) => Promise<T | QuestionProblem>,
+    options: QueryOptions,
+    again: (followed: Followed) => Promise<T | QueryProblem>,
     withPlaces = true,
-  ): Promise<T | QuestionProblem> {
-    const named = isProblem<QuestionProblem>(first) ? [] : keysIn(filter);
+  ): Promise<T | QueryProblem> {
+    const named = isProblem<QueryProblem>(first) ? [] : keysIn(filter);
     if (named.length === 0) return first;
     const histories = new MovedHistories(this.#plain, this.#context);
     const trails = new MovedTrails(histories, this.#context, options);
@@ -130,7 +126,7 @@ export class MovedReadModel implements ReadModel {
       let answer = first;
       const isOutdated = async (repeats: number): Promise<boolean> =>
         (await trails.advance(named, withPlaces)) || (repeats === 0 && histories.isAbroad);
-      for (let repeats = 0; !isProblem<QuestionProblem>(answer) && (await isOutdated(repeats)); repeats++) {
+      for (let repeats = 0; !isProblem<QueryProblem>(answer) && (await isOutdated(repeats)); repeats++) {
         if (repeats === REPEATS_MAX) return { kind: 'unavailable', problem: 'the instances of the filter keep moving: ask again' };
         answer = await again({ histories, trails, named, options: histories.awaiting(options) });
       }
@@ -156,12 +152,12 @@ function rewritten(collection: CollectionName, given: unknown, { histories, trai
 const NO_KEY = '0';
 
 /** Adds up the counts of all places of an instance. An element that has moved counts only where it has gone. */
-async function elementCounts(key: string, { histories, trails, options }: Followed): Promise<Counts<'elements'> | QuestionProblem> {
+async function elementCounts(key: string, { histories, trails, options }: Followed): Promise<Counts<'elements'> | QueryProblem> {
   const lists: Statistics['elements']['item'][][] = [];
   let freshness: Freshness = { behindMs: 0, completeSince: null };
   for (const processInstanceKey of trails.of(key).keys) {
     const found = await histories.readModel().statistics('elements', { processInstanceKey }, options);
-    if (isProblem<QuestionProblem>(found)) return found;
+    if (isProblem<QueryProblem>(found)) return found;
     const moved = (await trails.movedElements(processInstanceKey)).filter(({ type }) => type !== 'MULTI_INSTANCE_BODY');
     lists.push(
       found.items.map((item) => ({ ...item, canceled: item.canceled - moved.filter((one) => one['elementId'] === item.elementId).length })),

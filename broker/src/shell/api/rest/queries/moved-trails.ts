@@ -4,7 +4,7 @@
  */
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { QuestionOptions, QuestionProblem } from '../../../downstream/read-model/queries.ts';
+import type { QueryOptions, QueryProblem } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import type { Refusal } from '../../../gateway/service/requests/refusal.ts';
 import { followKeys } from '../../../gateway/service/routing/moved-keys.ts';
@@ -14,11 +14,11 @@ import type { MovedHistories } from './moved-histories.ts';
 
 /** Most moves of one key that are followed. */
 const MOVES_MAX = 100;
-/** Most keys of one question that need a look-up of their own, and how many of those run at a time. */
+/** Most keys of one query that need a look-up of their own, and how many of those run at a time. */
 const LOOKUPS_MAX = 1_000;
 const LOOKUPS_AT_ONCE = 20;
-/** Keys in one question to the history. */
-const KEYS_PER_QUESTION = 5_000;
+/** Keys in one query to the history. */
+const KEYS_PER_QUERY = 5_000;
 /** Most items that are read for one step. An instance with more open elements does not move. */
 const ITEMS_MAX = 20_000;
 
@@ -40,9 +40,9 @@ interface Part {
 
 /** Says why the later keys are not known. */
 export class LostTrail extends Error {
-  readonly problem: QuestionProblem;
+  readonly problem: QueryProblem;
 
-  constructor(problem: QuestionProblem) {
+  constructor(problem: QueryProblem) {
     super(problem.problem);
     this.problem = problem;
   }
@@ -52,17 +52,13 @@ export class LostTrail extends Error {
 export class MovedTrails {
   readonly #histories: MovedHistories;
   readonly #context: HistoryContext;
-  readonly #options: QuestionOptions;
+  readonly #options: QueryOptions;
   readonly #steps = new Map<string, Step>();
   /** Keys that no history and no engine knows. */
   readonly #unknown = new Set<string>();
   #lookups = 0;
 
-  constructor(
-    histories: MovedHistories,
-    context: HistoryContext,
-    { after, timeoutMs, signal, visible, asker, isPartial }: QuestionOptions,
-  ) {
+  constructor(histories: MovedHistories, context: HistoryContext, { after, timeoutMs, signal, visible, asker, isPartial }: QueryOptions) {
     this.#histories = histories;
     this.#context = context;
     this.#options = { after, timeoutMs, signal, visible, asker, isPartial };
@@ -234,7 +230,7 @@ export class MovedTrails {
   /** The source may have been removed, or have deleted the instance from its history. */
   async #stepMissing(keys: readonly string[], mayBeInstances: boolean): Promise<void> {
     let doubt: string | undefined;
-    const partial: QuestionOptions = {
+    const partial: QueryOptions = {
       isPartial: true,
       onMissing: (missing) => void (doubt ??= missing.find(({ cause }) => cause === 'unavailable')?.reason),
     };
@@ -290,17 +286,17 @@ export class MovedTrails {
     await inGroups(all, lookUp);
   }
 
-  async #having(collection: Movable, field: string, keys: readonly string[], more?: QuestionOptions): Promise<readonly Row[]> {
+  async #having(collection: Movable, field: string, keys: readonly string[], more?: QueryOptions): Promise<readonly Row[]> {
     const rows: Row[] = [];
-    for (let from = 0; from < keys.length; from += KEYS_PER_QUESTION)
-      rows.push(...(await this.#all(collection, { [field]: { $in: keys.slice(from, from + KEYS_PER_QUESTION) } }, ITEMS_MAX, more)));
+    for (let from = 0; from < keys.length; from += KEYS_PER_QUERY)
+      rows.push(...(await this.#all(collection, { [field]: { $in: keys.slice(from, from + KEYS_PER_QUERY) } }, ITEMS_MAX, more)));
     return rows;
   }
 
-  async #all(collection: Movable, filter: Row, max = ITEMS_MAX, more?: QuestionOptions): Promise<readonly Row[]> {
+  async #all(collection: Movable, filter: Row, max = ITEMS_MAX, more?: QueryOptions): Promise<readonly Row[]> {
     const options = this.#histories.awaiting({ ...this.#options, ...more });
     const found = await allItems(this.#histories.readModel(), collection, { filter }, max, options);
-    if (isProblem<QuestionProblem>(found)) throw new LostTrail(found);
+    if (isProblem<QueryProblem>(found)) throw new LostTrail(found);
     return found;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The questions below /millrace/v1. They are those of the read model as it is, with the fields that
+ * The queries below /millrace/v1. They are those of the read model as it is, with the fields that
  * Camunda's API does not have. The page for people and the commands of `millrace` use them.
  */
 
@@ -17,8 +17,8 @@ function knownName<T extends string>(name: string | undefined, known: Readonly<R
   throw new RequestError(404, 'NOT_FOUND', `there is no '${name}': use ${Object.keys(known).join(', ')}`);
 }
 
-/** Most questions of one request. */
-const QUESTIONS_MAX = 50;
+/** Most queries of one request. */
+const QUERIES_MAX = 50;
 
 function searchFor(collection: string | undefined, about: Members, request: RestRequest, context: RestContext): Promise<object> {
   const name: CollectionName = knownName(collection, collections);
@@ -31,13 +31,13 @@ function statisticsFor(statistic: string | undefined, about: Members, request: R
   return ask(request, context, (readModel, options) => readModel.statistics(name, about as Statistics[typeof name]['about'], options));
 }
 
-/** What answers a kind of question. */
+/** What answers a kind of query. */
 const ANSWERS = { search: searchFor, statistics: statisticsFor };
 
-/** Returns the answer to one of several questions, or why there is none. */
-async function answerOf(question: unknown, request: RestRequest, context: RestContext): Promise<object> {
+/** Returns the answer to one of several queries, or why there is none. */
+async function answerOf(query: unknown, request: RestRequest, context: RestContext): Promise<object> {
   try {
-    const { kind, name, about } = membersOf(question, "an entry of 'questions'");
+    const { kind, name, about } = membersOf(query, "an entry of 'questions'");
     return await ANSWERS[knownName(String(kind), ANSWERS)](String(name), membersOf(about, "'about'"), request, context);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
@@ -45,17 +45,17 @@ async function answerOf(question: unknown, request: RestRequest, context: RestCo
   }
 }
 
-/** Questions of one request that are asked at the same time. Each answer can be a whole page. */
+/** Queries of one request that are asked at the same time. Each answer can be a whole page. */
 const AT_ONCE = 5;
 
 /** Returns the JSON of all answers. Together they have the limit of one page. */
-async function allAnswers(questions: readonly unknown[], request: RestRequest, context: RestContext): Promise<string> {
+async function allAnswers(queries: readonly unknown[], request: RestRequest, context: RestContext): Promise<string> {
   const texts: string[] = [];
   let length = 0;
-  for (let from = 0; from < questions.length; from += AT_ONCE) {
-    const answers = await Promise.all(questions.slice(from, from + AT_ONCE).map((question) => answerOf(question, request, context)));
+  for (let from = 0; from < queries.length; from += AT_ONCE) {
+    const answers = await Promise.all(queries.slice(from, from + AT_ONCE).map((query) => answerOf(query, request, context)));
     for (const answer of answers) {
-      if (length > PAGE_BYTES_MAX) throw invalidRequest(`the answers have more than ${PAGE_BYTES_MAX} bytes: ask fewer questions at once`);
+      if (length > PAGE_BYTES_MAX) throw invalidRequest(`the answers have more than ${PAGE_BYTES_MAX} bytes: send fewer queries at once`);
       const text = writeJson(answer);
       texts.push(text);
       length += Buffer.byteLength(text);
@@ -64,7 +64,7 @@ async function allAnswers(questions: readonly unknown[], request: RestRequest, c
   return `{"answers":[${texts.join(',')}]}`;
 }
 
-export const ownQuestions: readonly Operation[] = [
+export const ownQueries: readonly Operation[] = [
   instanceRecords,
   {
     id: 'cluster',
@@ -100,14 +100,15 @@ export const ownQuestions: readonly Operation[] = [
     id: 'questions',
     method: 'POST',
     path: '/questions',
-    summary: 'Answers several questions: { questions: [{ kind, name, about }] }. The kind is search or statistics.',
+    summary: 'Answers several queries: { questions: [{ kind, name, about }] }. The kind is search or statistics.',
     body: { type: 'object' },
     answer: { type: 'object' },
     run: async (request, body, context) => {
-      const { questions } = readJson(body);
-      if (!Array.isArray(questions) || questions.length > QUESTIONS_MAX)
-        throw invalidRequest(`'questions' is not a list with at most ${QUESTIONS_MAX} entries`);
-      return { body: await allAnswers(questions, request, context) };
+      // The published path and body call queries `questions`.
+      const { questions: queries } = readJson(body);
+      if (!Array.isArray(queries) || queries.length > QUERIES_MAX)
+        throw invalidRequest(`'questions' is not a list with at most ${QUERIES_MAX} entries`);
+      return { body: await allAnswers(queries, request, context) };
     },
   },
 ];

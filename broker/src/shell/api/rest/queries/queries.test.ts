@@ -1,4 +1,4 @@
-/** Searches by HTTP: pages, CSV, own writes, and questions that are not valid. */
+/** Searches by HTTP: pages, CSV, own writes, and queries that are not valid. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
 
 const INSTANCES = 5;
-const dataDir = mkdtempSync(join(tmpdir(), 'millrace-questions-'));
+const dataDir = mkdtempSync(join(tmpdir(), 'millrace-queries-'));
 let broker: Broker;
 const created: string[] = [];
 /** Where the last instance was written. */
@@ -48,7 +48,7 @@ async function search(page: object, headers: Record<string, string> = {}): Promi
   return (await (await post('/v2/process-instances/search', { sort, page, filter: { $or: [] } }, headers)).json()) as Answer;
 }
 
-test('a question that names positions has everything up to them, and pages follow each other by cursor', async () => {
+test('a query that names positions has everything up to them, and pages follow each other by cursor', async () => {
   const all = await search({}, { 'millrace-after': positions.slice(-2).join(',') });
   const keys = all.items.map((instance) => instance.processInstanceKey);
   expect(keys).toEqual(
@@ -75,7 +75,7 @@ test.each([
   expect([answer.status, answer.headers.get('millrace-behind-ms')]).toEqual([status, expect.stringMatching(/^\d+$/)]);
 });
 
-test('a command without events does not hold up the question that names it', async () => {
+test('a command without events does not hold up the query that names it', async () => {
   const command = valueTypes.JOB.codec.complete({});
   const answer = await broker.partitions[0]?.submit({ valueType: 'JOB', intent: 'COMPLETE', key: 1, value: command });
   if (answer?.kind !== 'record') throw new Error('Expected an answer of the engine');
@@ -114,22 +114,22 @@ test.each([
   expect([response.status, await response.text()]).toEqual([400, expect.stringContaining(detail)]);
 });
 
-test('the questions of Millrace have the fields that the API of Camunda lacks', async () => {
+test('the queries of Millrace have the fields that the API of Camunda lacks', async () => {
   const found = (await (await post('/millrace/v1/search/processInstances', { page: { limit: 1 } })).json()) as Answer;
   expect(found.items[0]).toHaveProperty('isEndUnknown', false);
   const jobs = (await (await post('/millrace/v1/statistics/jobs', {})).json()) as { readonly items: unknown };
   expect(jobs.items).toMatchObject([{ type: 'work', waiting: INSTANCES, failed: 0 }]);
 });
 
-test('several questions are answered together, each with its own problem', async () => {
-  const questions = [
+test('several queries are answered together, each with its own problem', async () => {
+  const queries = [
     { kind: 'statistics', name: 'jobs', about: {} },
     { kind: 'search', name: 'processInstances', about: { page: { limit: 1 } } },
     { kind: 'search', name: 'processInstances', about: { filter: { colour: 'red' } } },
     { kind: 'search', name: 'cars' },
     { kind: 'toString' },
   ];
-  const { answers } = (await (await post('/millrace/v1/questions', { questions })).json()) as { readonly answers: unknown };
+  const { answers } = (await (await post('/millrace/v1/questions', { questions: queries })).json()) as { readonly answers: unknown };
   expect(answers).toMatchObject([
     { items: [{ type: 'work' }], behindMs: expect.any(Number) },
     { totalItems: INSTANCES },
@@ -137,7 +137,7 @@ test('several questions are answered together, each with its own problem', async
     { problem: { status: 404, detail: expect.stringContaining("there is no 'cars'") } },
     { problem: { status: 404, detail: "there is no 'toString': use search, statistics" } },
   ]);
-  expect((await post('/millrace/v1/questions', { questions: Array(51).fill(questions[0]) })).status).toBe(400);
+  expect((await post('/millrace/v1/questions', { questions: Array(51).fill(queries[0]) })).status).toBe(400);
 });
 
 test('the records of an instance are refused while the leader of its partition is silent', async () => {

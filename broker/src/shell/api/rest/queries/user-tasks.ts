@@ -1,4 +1,4 @@
-/** Questions about user tasks: their variables and forms. */
+/** Queries about user tasks: their variables and forms. */
 import { decodeStoredText } from '../../../../core/protocol/decode-text.ts';
 import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { type HistoryContext, type Operation, type RestReply, type RestRequest, writeJson } from '../operation.ts';
@@ -85,7 +85,7 @@ export function formReply(form: Form | undefined): RestReply {
   return form === undefined ? {} : { body: writeJson(form) };
 }
 
-export const userTaskQuestions: readonly Operation[] = [
+export const userTaskQueries: readonly Operation[] = [
   search({
     id: 'searchUserTasks',
     path: '/user-tasks/search',

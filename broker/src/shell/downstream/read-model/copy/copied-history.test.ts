@@ -67,7 +67,7 @@ test('a broker without data copies the history from another one', { timeout: 4 *
   const [first, second, emptied] = cluster.brokers as [Broker, Broker, Broker];
   const copy = join(cluster.dataDir(2), 'exporters', 'read-model', 'partition-1.1.sqlite');
   await expect.poll(() => existsSync(copy), { timeout: TIMEOUT_MS }).toBe(true);
-  // A replica without a vote leaves the questions to others.
+  // A replica without a vote leaves the queries to others.
   await expect.poll(() => roleOf(emptied, 2), { timeout: TIMEOUT_MS }).toBe('follower');
   for (const broker of cluster.brokers) await expectChartsLikeSearch(broker, INSTANCES);
   await Promise.all([first.stop(), second.stop()]);

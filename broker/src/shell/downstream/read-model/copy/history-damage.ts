@@ -1,7 +1,7 @@
-/** What follows when a question finds damage. The file stays until a copy is complete, because most of it can still be read. */
+/** What follows when a query finds damage. The file stays until a copy is complete, because most of it can still be read. */
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 
 /** Least time between two reports and copies of a partition's history, in milliseconds. The copy may be damaged, too. */
 const REPEAT_MS = 60_000;
@@ -21,7 +21,7 @@ export class HistoryDamage {
     this.#parts = parts;
   }
 
-  found(partitionId: number, cause: string): QuestionProblem {
+  found(partitionId: number, cause: string): QueryProblem {
     const { clock, log, hasOtherReplicas, fetchCopy } = this.#parts;
     const isLasting = !hasOtherReplicas(partitionId);
     const cure = isLasting

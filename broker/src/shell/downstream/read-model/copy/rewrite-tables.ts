@@ -6,7 +6,7 @@ import { forget, NEEDS_REWRITE } from '../meta.ts';
 import { change, type Database, query, type Statements } from '../statements.ts';
 import type { HistoryPlace } from './history-file.ts';
 
-/** Longest wait for the lock of a table, in milliseconds. Questions queue behind that wait. */
+/** Longest wait for the lock of a table, in milliseconds. Queries queue behind that wait. */
 const LOCK_MS_MAX = 10_000;
 
 /** Resolves with the reason why files still have erased bytes; undefined if none has. The next erasure or leader tries again. */

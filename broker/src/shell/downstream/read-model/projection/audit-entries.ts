@@ -10,13 +10,13 @@ function targetOf({ key, value }: AnyRecord): number {
   return [processInstanceKey, scopeKey].find((one): one is number => typeof one === 'number' && one > 0) ?? key;
 }
 
-/** Some questions are commands, because only the engine can answer them. */
-function isQuestion({ valueType, intent }: AnyRecord): boolean {
+/** Some queries are commands, because only the engine can answer them. */
+function isQuery({ valueType, intent }: AnyRecord): boolean {
   if (intent === 'GET_JOURNAL' || intent === 'READ' || intent === 'REFER') return true;
-  return valueType === 'SCHEDULE' || valueType === 'RUN' ? intent === 'GET' : QUESTIONS.has(valueType);
+  return valueType === 'SCHEDULE' || valueType === 'RUN' ? intent === 'GET' : QUERIES.has(valueType);
 }
 
-const QUESTIONS: ReadonlySet<AnyRecord['valueType']> = new Set(['SCHEDULE_LIST', 'JOB_LIMIT_USE', 'KEY_LOOKUP', 'INSTANCE_WATCH']);
+const QUERIES: ReadonlySet<AnyRecord['valueType']> = new Set(['SCHEDULE_LIST', 'JOB_LIMIT_USE', 'KEY_LOOKUP', 'INSTANCE_WATCH']);
 
 /** Whether the gateway sends the command again, so that the person never learns of this rejection. */
 function isRepeated(rejection: AnyRecord): boolean {
@@ -35,7 +35,7 @@ export function projectDeed(tables: Tables, record: AnyRecord): void {
   if (recordType === 'COMMAND_REJECTION')
     return isRepeated(record) ? tables.deeds.delete(sourcePosition) : tables.deeds.change(sourcePosition, { refusal: rejectionReason });
   // Only the tenants of the command are known.
-  if (actor === undefined || isQuestion(record)) return;
+  if (actor === undefined || isQuery(record)) return;
   tables.deed(position, {
     key: position,
     actor,

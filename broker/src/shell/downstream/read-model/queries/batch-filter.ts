@@ -4,26 +4,23 @@
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import { isObject, type LooseFilter, type Test, testsOf } from './conditions.ts';
 import { invalid } from './values.ts';
 
 /** Returns the keys of the instances of all operations whose key meets a condition. */
-type InstancesOf = (condition: LooseFilter) => Promise<readonly string[] | QuestionProblem>;
+type InstancesOf = (condition: LooseFilter) => Promise<readonly string[] | QueryProblem>;
 
 const FIELDS: readonly string[] = ['batchOperationKey', 'batchOperationId'];
-/** Conditions on operations in one filter. Each is a question of its own. */
+/** Conditions on operations in one filter. Each is a query of its own. */
 const LOOKUPS_MAX = 20;
 /** No instance has it. An empty list would select all. */
 const NO_KEY = '0';
 
 /** Returns a filter of instances that has keys in place of the conditions on batch operations. */
-export async function withBatchInstances(
-  filter: unknown,
-  instancesOf: InstancesOf,
-): Promise<{ readonly filter: unknown } | QuestionProblem> {
+export async function withBatchInstances(filter: unknown, instancesOf: InstancesOf): Promise<{ readonly filter: unknown } | QueryProblem> {
   const wanted: { readonly test: Test; readonly filter: Record<string, unknown> }[] = [];
-  const problems: QuestionProblem[] = [];
+  const problems: QueryProblem[] = [];
   const replaced = (part: unknown): unknown => {
     if (!isObject(part)) return part;
     const further: Record<string, unknown>[] = [];
@@ -31,7 +28,7 @@ export async function withBatchInstances(
       if (!FIELDS.includes(name) || condition === undefined)
         return [[name, name.startsWith('$') && Array.isArray(condition) ? condition.map(replaced) : condition] as const];
       const tests = testsOf(`processInstances.${name}`, condition);
-      if (isProblem<QuestionProblem>(tests)) problems.push(tests);
+      if (isProblem<QueryProblem>(tests)) problems.push(tests);
       else for (const test of tests) wanted.push({ test, filter: (further[further.length] = {}) });
       return [];
     });
@@ -43,7 +40,7 @@ export async function withBatchInstances(
   let total = 0;
   for (const { test, filter: onKeys } of wanted) {
     const keys = await instancesOf(conditionOf(test));
-    if (isProblem<QuestionProblem>(keys)) return keys;
+    if (isProblem<QueryProblem>(keys)) return keys;
     total += keys.length;
     if (total > BATCH_ITEMS_MAX)
       return invalid(`the batch operations of the filter have more than ${BATCH_ITEMS_MAX} instances: name fewer`);

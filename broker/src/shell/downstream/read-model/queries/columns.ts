@@ -14,7 +14,7 @@ import { suspensionSource } from './suspension-sql.ts';
 
 /** How a collection is read from the tables. */
 export interface Source<C extends CollectionName> {
-  /** Tables. Joins that a question does not need cost nothing. */
+  /** Tables. Joins that a query does not need cost nothing. */
   readonly from: string;
   /** The column that identifies a row and gives the order. */
   readonly key: string;

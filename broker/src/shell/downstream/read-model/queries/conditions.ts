@@ -3,7 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { storableJson } from '../../exporters/targets/postgres-json.ts';
 import type { CollectionName } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import type { Sql } from '../statements.ts';
 import { invalid, type PartitionNumbers } from './values.ts';
 
@@ -34,7 +34,7 @@ export interface FilterSql extends Sql {
   readonly keys?: string;
 }
 
-export type Result = FilterSql | QuestionProblem;
+export type Result = FilterSql | QueryProblem;
 /** A filter as it comes from outside: its members are not checked yet. */
 export type LooseFilter = Readonly<Record<string, unknown>>;
 
@@ -61,18 +61,18 @@ export function isObject(value: unknown): value is LooseFilter {
 }
 
 /** Reads the condition on a field. An empty list is left out: clients send it for what nobody asked. */
-export function testsOf(name: string, condition: unknown): readonly Test[] | QuestionProblem {
+export function testsOf(name: string, condition: unknown): readonly Test[] | QueryProblem {
   if (Array.isArray(condition)) return invalid(`${name} is compared with a list: use {"$in": [...]}`);
   const tests: Test[] = [];
   for (const [operator, operand] of Object.entries(isObject(condition) ? condition : { $eq: condition })) {
     const test = operand === undefined ? undefined : testOf(name, operator, operand);
-    if (isProblem<QuestionProblem>(test)) return test;
+    if (isProblem<QueryProblem>(test)) return test;
     if (test !== undefined && !('values' in test && test.values.length === 0)) tests.push(test);
   }
   return tests;
 }
 
-function testOf(name: string, operator: string, operand: unknown): Test | QuestionProblem {
+function testOf(name: string, operator: string, operand: unknown): Test | QueryProblem {
   if (operator === '$in' || operator === '$notIn') {
     if (!Array.isArray(operand)) return invalid(`${name} ${operator} needs a list`);
     return operand.every(isOperand) ? { operator, values: operand } : invalid(`${name} ${operator} has an object or a list: use values`);
@@ -96,7 +96,7 @@ function isOperand(value: unknown): value is Operand {
 export function joined(operator: 'AND' | 'OR', parts: readonly Sql[]): FilterSql;
 export function joined(operator: 'AND' | 'OR', parts: readonly Result[]): Result;
 export function joined(operator: 'AND' | 'OR', parts: readonly Result[]): Result {
-  const problem = parts.find((part) => isProblem<QuestionProblem>(part));
+  const problem = parts.find((part) => isProblem<QueryProblem>(part));
   if (problem !== undefined) return problem;
   const neutral = operator === 'AND' ? ALL : NOTHING;
   const all = (parts as readonly FilterSql[]).filter((part) => part !== neutral);
@@ -111,7 +111,7 @@ export function joined(operator: 'AND' | 'OR', parts: readonly Result[]): Result
 
 /** Puts text around a condition. */
 export function wrapped(before: string, condition: Result, after: string): Result {
-  return isProblem<QuestionProblem>(condition) ? condition : { text: before + condition.text + after, parameters: condition.parameters };
+  return isProblem<QueryProblem>(condition) ? condition : { text: before + condition.text + after, parameters: condition.parameters };
 }
 
 /** Returns the opposite of a condition. It is true, too, where a value is missing. */

@@ -2,7 +2,7 @@
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { comparedForms } from '../json-value.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import { DOCUMENT_VARIABLES, DOCUMENTS_PER_READ } from '../run-documents.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
 import { ALL, type DocumentMatches, type FilterContext, isObject, joined, type LooseFilter, type Test } from './conditions.ts';
@@ -22,10 +22,7 @@ const WORDS_MAX = 8;
 const PLAIN = 'coalesce(x.plain, x.value)';
 
 /** `filter` must be valid. Undefined: no document can change its answer. */
-export function* documentMatches(
-  context: FilterContext,
-  filter: LooseFilter = {},
-): Statements<DocumentMatches | QuestionProblem | undefined> {
+export function* documentMatches(context: FilterContext, filter: LooseFilter = {}): Statements<DocumentMatches | QueryProblem | undefined> {
   const isOfVariables = context.collection === 'variables';
   const wanted = variableFilters(filter).map(({ name, value }) => ({ name, tests: testsOn({ value }, 'value') }));
   const allTests = isOfVariables ? valueTests(filter) : wanted.flatMap(({ tests }) => tests);
@@ -38,7 +35,7 @@ export function* documentMatches(
     if (equal !== undefined) instances.set(JSON.stringify([name, equal]), yield* instancesWith(scope, name, equal));
   }
   const spellings = yield* spellingsOf(scope, allTests);
-  return isProblem<QuestionProblem>(spellings) ? spellings : { instances, spellings };
+  return isProblem<QueryProblem>(spellings) ? spellings : { instances, spellings };
 }
 
 function valueTests(filter: LooseFilter): readonly Test[] {
@@ -64,7 +61,7 @@ function* instancesWith(scope: Sql, name: string, plain: string): Statements<str
   return String(found?.['instances']);
 }
 
-function* spellingsOf(scope: Sql, tests: readonly Test[]): Statements<DocumentMatches['spellings'] | QuestionProblem> {
+function* spellingsOf(scope: Sql, tests: readonly Test[]): Statements<DocumentMatches['spellings'] | QueryProblem> {
   const operands = tests.flatMap((test) => ('values' in test ? test.values.map(operandForms) : [])).filter(({ digest }) => digest !== null);
   const spellings = new Map(operands.map(({ digest }) => [digest, new Set<string>()]));
   if (operands.length === 0) return spellings;

@@ -1,7 +1,7 @@
 /** Finds the numbers and addresses that all messages of a group of incidents have in common. */
 import { commonMessage, errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import { query, type Sql, type SqlRow, type Statements } from '../statements.ts';
 import { sources } from './columns.ts';
 import type { Condition } from './grouped-counts.ts';
@@ -27,7 +27,7 @@ export function* commonMessages(groups: readonly SqlRow[], found: Sql, condition
     let common = commonMessage(String(lowest), String(highest));
     while (Number(count) > 2 && hasUnprovenPart(common) && lowest !== highest) {
       const like = yield* condition('incidents', { errorMessage: { $like: common.replace(/[*?\\]/g, '\\$&').replaceAll('#', '*') } });
-      if (searches++ >= SEARCHES_MAX || common.length > MESSAGE_LENGTH_MAX || isProblem<QuestionProblem>(like)) {
+      if (searches++ >= SEARCHES_MAX || common.length > MESSAGE_LENGTH_MAX || isProblem<QueryProblem>(like)) {
         common = errorPattern(common);
         break;
       }

@@ -1,7 +1,7 @@
 /** Turns the operators on one field into SQL, for each kind of field. */
 import { COUNTER_BITS } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import { JSON_FORMS, REMOTE_KEYS } from './columns.ts';
 import {
   among,
@@ -31,7 +31,7 @@ export function conditionSql(context: FilterContext, field: NamedField, sql: str
     );
   }
   const tests = testsOf(field.name, condition);
-  if (isProblem<QuestionProblem>(tests)) return tests;
+  if (isProblem<QueryProblem>(tests)) return tests;
   return joined(
     'AND',
     tests.map((test) => testSql(context, field, sql, test)),
@@ -58,7 +58,7 @@ function amongSql({ dialect, numbers }: FilterContext, field: NamedField, sql: s
   const stored = new Set<string | number>();
   for (const value of values) {
     const one = toStored(field, value, numbers);
-    if (isProblem<QuestionProblem>(one)) return one;
+    if (isProblem<QueryProblem>(one)) return one;
     stored.add(one);
   }
   const { kind } = field.field;
@@ -81,7 +81,7 @@ function likeSql({ dialect, numbers }: FilterContext, field: NamedField, sql: st
 
 function rangeSql({ dialect, numbers }: FilterContext, field: NamedField, sql: string, operator: RangeOperator, text: string): Result {
   const stored = toStored(field, text, numbers);
-  if (isProblem<QuestionProblem>(stored)) return stored;
+  if (isProblem<QueryProblem>(stored)) return stored;
   const symbol = RANGES[operator];
   if (field.field.kind === 'word') return { text: `${dialect.bytewise(sql)} ${symbol} ?`, parameters: [text.toUpperCase()] };
   if (REMOTE_KEYS.has(field.name))

@@ -4,15 +4,15 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import { SqlDatabase } from '../database.ts';
 import type { ItemField } from '../field.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import { prepareSchema } from '../schema.ts';
 import { put, type SqlRow, type Statements } from '../statements.ts';
 import { mergePages } from './merge.ts';
 import { orderOf } from './order.ts';
-import { type PartialPage, PartitionQuestions } from './partition-queries.ts';
+import { type PartialPage, PartitionQueries } from './partition-queries.ts';
 
 const database = new SqlDatabase(':memory:');
-const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
+const queries = new PartitionQueries({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
 afterAll(() => database.close());
 
 const KEY = ['key'];
@@ -80,14 +80,14 @@ beforeAll(async () => {
   await database.transaction(fill());
 });
 
-async function search(collection: CollectionName, asked: object): Promise<PartialPage | QuestionProblem> {
-  const { answer } = await database.read(questions.ask({ kind: 'search', collection, search: asked }, undefined));
-  return answer as PartialPage | QuestionProblem;
+async function search(collection: CollectionName, asked: object): Promise<PartialPage | QueryProblem> {
+  const { answer } = await database.read(queries.ask({ kind: 'search', collection, search: asked }, undefined));
+  return answer as PartialPage | QueryProblem;
 }
 
 async function keysOf(filter: object): Promise<unknown> {
   const found = await search('processInstances', { filter });
-  return isProblem<QuestionProblem>(found) ? found.problem : found.items.map(({ place: { key } }) => key);
+  return isProblem<QueryProblem>(found) ? found.problem : found.items.map(({ place: { key } }) => key);
 }
 
 test.each([
@@ -143,11 +143,11 @@ test.each(Object.keys(collections) as CollectionName[])(
         const sort = [{ field, order }] as never;
         const sorting = orderOf(collection, sort);
         const whole = await search(collection, { sort });
-        if (isProblem<QuestionProblem>(whole) || isProblem<QuestionProblem>(sorting)) throw new Error(`${field}: no answer`);
+        if (isProblem<QueryProblem>(whole) || isProblem<QueryProblem>(sorting)) throw new Error(`${field}: no answer`);
         const seen: unknown[] = [];
         for (let after: string | null | undefined; after !== null;) {
           const page = await search(collection, { sort, page: { limit: 1, after } });
-          if (isProblem<QuestionProblem>(page)) throw new Error(page.problem);
+          if (isProblem<QueryProblem>(page)) throw new Error(page.problem);
           seen.push(...page.items.map(({ place: { key } }) => key));
           const merged = mergePages([page], sorting, { limit: 1, from: 0, isBackward: false });
           after = isProblem(merged) ? null : merged.endCursor;

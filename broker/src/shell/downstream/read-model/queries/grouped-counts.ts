@@ -4,7 +4,7 @@ import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operatio
 import { RUN_STATES, type RunState } from '../../../../core/protocol/values/run.ts';
 import { type CollectionName, collections, JOB_STATES } from '../collections.ts';
 import { dateMs } from '../date-text.ts';
-import type { QuestionProblem, Statistics } from '../queries.ts';
+import type { QueryProblem, Statistics } from '../queries.ts';
 import { query, type Sql, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
 import { sources } from './columns.ts';
 import { isObject, type LooseFilter } from './conditions.ts';
@@ -12,8 +12,8 @@ import { RUN_TABLES } from './run-sql.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
 
 /** Returns the condition of a filter, together with what the caller may see. */
-export type Condition = (collection: CollectionName, filter: LooseFilter | undefined) => Statements<Sql | QuestionProblem>;
-export type Items<S extends keyof Statistics> = Statements<readonly Statistics[S]['item'][] | QuestionProblem>;
+export type Condition = (collection: CollectionName, filter: LooseFilter | undefined) => Statements<Sql | QueryProblem>;
+export type Items<S extends keyof Statistics> = Statements<readonly Statistics[S]['item'][] | QueryProblem>;
 type About<S extends keyof Statistics> = Statistics[S]['about'];
 
 /** Groups of one partition. */
@@ -23,7 +23,7 @@ export const MESSAGE_CHARACTERS_MAX = 500;
 const definitionKey = { name: 'processInstances.processDefinitionKey', field: collections.processInstances.processDefinitionKey };
 
 /** `cure`: what to do about too many groups. */
-function* groups(text: string, parameters: readonly SqlValue[], cure: string): Statements<readonly SqlRow[] | QuestionProblem> {
+function* groups(text: string, parameters: readonly SqlValue[], cure: string): Statements<readonly SqlRow[] | QueryProblem> {
   const rows = yield query(`${text} LIMIT ${GROUPS_MAX + 1}`, parameters);
   return rows.length > GROUPS_MAX ? invalid(`the statistic has more than ${GROUPS_MAX} groups: ${cure}`) : rows;
 }
@@ -34,7 +34,7 @@ export function* batchInstances(
   condition: Condition,
 ): Items<'batchInstances'> {
   const found = yield* condition('batchOperationItems', { batchOperationKey });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const sql = `SELECT DISTINCT x.instance FROM ${sources.batchOperationItems.from} WHERE ${found.text} LIMIT ${BATCH_ITEMS_MAX + 1}`;
   return (yield query(sql, found.parameters)).map(({ instance }) => ({ processInstanceKey: String(instance) }));
 }
@@ -45,12 +45,12 @@ export function* instancesByError(
   condition: Condition,
 ): Items<'instancesByError'> {
   const found = yield* condition('incidents', { state: 'ACTIVE', errorHashCode });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const sql = `SELECT x.hash, x.definition, d.process, d.name, d.version, d.tenant, count(DISTINCT x.instance) AS instances,
     min(substr(x.message, 1, ${MESSAGE_CHARACTERS_MAX})) AS message FROM ${sources.incidents.from} WHERE ${found.text}
     GROUP BY x.hash, x.definition, d.process, d.name, d.version, d.tenant`;
   const rows = yield* groups(sql, found.parameters, 'search the incidents');
-  if (isProblem<QuestionProblem>(rows)) return rows;
+  if (isProblem<QueryProblem>(rows)) return rows;
   return rows.map((row) => ({
     errorHashCode: Number(row['hash']),
     errorMessage: String(row['message']),
@@ -65,12 +65,12 @@ export function* instancesByError(
 
 export function* runs(_numbers: PartitionNumbers, { filter }: About<'runs'>, condition: Condition): Items<'runs'> {
   const found = yield* condition('runs', filter);
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const { from, columns } = sources.runs;
   const tables = /\bj\./.test(found.text) ? from : RUN_TABLES;
   const sql = `SELECT d.name, ${columns.state} AS run_state, count(*) AS count FROM ${tables} WHERE ${found.text} GROUP BY 1, 2`;
   const rows = yield* groups(sql, found.parameters, 'use a filter');
-  if (isProblem<QuestionProblem>(rows)) return rows;
+  if (isProblem<QueryProblem>(rows)) return rows;
   return rows.map((row) => ({
     type: String(row['name']),
     state: RUN_STATES[Number(row['run_state'])] as RunState,
@@ -86,13 +86,13 @@ export function* messageSubscriptions(
   condition: Condition,
 ): Items<'messageSubscriptions'> {
   const found = yield* condition('messageSubscriptions', filter);
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   // The state says what happened last. A subscription that does not interrupt goes on waiting after a message.
   const isWaiting = `x.state != ${DELETED} AND x.consumed IS NULL AND i.state = 0`;
   const sql = `SELECT d.key, d.process, d.tenant, count(DISTINCT x.instance) AS instances, count(*) AS count
     FROM ${sources.messageSubscriptions.from} WHERE ${isWaiting} AND ${found.text} GROUP BY d.key, d.process, d.tenant`;
   const rows = yield* groups(sql, found.parameters, 'use a filter');
-  if (isProblem<QuestionProblem>(rows)) return rows;
+  if (isProblem<QueryProblem>(rows)) return rows;
   return rows.map((row) => ({
     processDefinitionId: String(row['process']),
     processDefinitionKey: String(fromStored(definitionKey, row['key'], numbers)),
@@ -119,7 +119,7 @@ export function* jobEvents(_numbers: PartitionNumbers, about: About<'jobEvents'>
   const problem = jobEventsProblem(about);
   if (problem !== undefined) return invalid(problem);
   const found = yield* condition('jobs', filter);
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const parameters = [dateMs(about.from) ?? 0, dateMs(about.to) ?? 0, ...found.parameters];
   const items: Statistics['jobEvents']['item'][] = [];
   for (const { event, table, at, count, where } of JOB_EVENTS) {
@@ -131,7 +131,7 @@ export function* jobEvents(_numbers: PartitionNumbers, about: About<'jobEvents'>
       WHERE ${where} AND ${at} BETWEEN ? AND ? AND ${found.text}
       ${columns.length === 0 ? '' : `GROUP BY ${columns.map(([, one]) => one).join(', ')}`}`;
     const rows = yield* groups(sql, parameters, 'use a shorter time, or a longer resolution');
-    if (isProblem<QuestionProblem>(rows)) return rows;
+    if (isProblem<QueryProblem>(rows)) return rows;
     for (const row of rows.filter(({ last }) => last !== null))
       items.push({
         event,

@@ -1,5 +1,5 @@
-/** How large a question may be. A larger one is not valid: asking again does not help. */
-import type { QuestionProblem } from '../queries.ts';
+/** How large a query may be. A larger one is not valid: asking again does not help. */
+import type { QueryProblem } from '../queries.ts';
 import { invalid } from './values.ts';
 import { VARIABLE_FIELDS } from './variable-sql.ts';
 
@@ -16,7 +16,7 @@ const VALUES_MAX = 30_000;
 const PATTERN_MAX = 10_000;
 
 /** Returns why a filter is too large; undefined if it is not. It uses no recursion, so it can run before all that does. */
-export function oversizedFilter(filter: unknown): QuestionProblem | undefined {
+export function oversizedFilter(filter: unknown): QueryProblem | undefined {
   const left: (readonly [name: string, part: unknown, depth: number])[] = [['filter', filter, 1]];
   let conditions = 0;
   let values = 0;

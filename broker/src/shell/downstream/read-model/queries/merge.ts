@@ -1,7 +1,7 @@
 /** Puts the answers of several partitions together. */
 import { commonMessage } from '../../../../core/protocol/error-pattern.ts';
 import { addedDurations, type Durations } from '../../../../summaries/durations.ts';
-import type { Page, QuestionProblem, Statistics } from '../queries.ts';
+import type { Page, QueryProblem, Statistics } from '../queries.ts';
 import { comparePlaces, cursorOf, type Order } from './order.ts';
 import { type PartialPage, type PlacedItem, TOTAL_MAX } from './partition-queries.ts';
 import { invalid } from './values.ts';
@@ -35,7 +35,7 @@ export function firstOfPages(pages: readonly PartialPage[], order: Order, itemsM
 }
 
 /** Returns the page of a search from the pages of its partitions. */
-export function mergePages(pages: readonly PartialPage[], order: Order, range: PageRange): PlacedPage | QuestionProblem {
+export function mergePages(pages: readonly PartialPage[], order: Order, range: PageRange): PlacedPage | QueryProblem {
   const { limit, from, isBackward, mayShorten = false } = range;
   const { items: all, count, hasMore } = firstOfPages(pages, order, from + limit, isBackward);
   const wanted = all.slice(from);

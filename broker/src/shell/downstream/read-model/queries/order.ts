@@ -4,7 +4,7 @@
  */
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import type { QuestionProblem, Sort } from '../queries.ts';
+import type { QueryProblem, Sort } from '../queries.ts';
 import type { Sql, SqlValue } from '../statements.ts';
 import { columnOf, DEFINITION_KEYS, FILTER_COLUMNS, REMOTE_KEYS, sources } from './columns.ts';
 import { joined } from './conditions.ts';
@@ -42,7 +42,7 @@ export interface Place {
 }
 
 /** Returns the order of a search. */
-export function orderOf<C extends CollectionName>(collection: C, sort: readonly Sort<C>[] = []): Order | QuestionProblem {
+export function orderOf<C extends CollectionName>(collection: C, sort: readonly Sort<C>[] = []): Order | QueryProblem {
   if (sort.length > SORT_FIELDS_MAX) return invalid(`sort has ${sort.length} fields: use at most ${SORT_FIELDS_MAX}`);
   const keyField = Object.keys(collections[collection])[0];
   const columns: OrderColumn[] = [];
@@ -73,7 +73,7 @@ function sortColumnOf(collection: CollectionName, field: string): string | undef
   return columnOf(collection, field) ?? FILTER_COLUMNS[collection]?.[field];
 }
 
-function unsortable(collection: CollectionName, field: unknown): QuestionProblem {
+function unsortable(collection: CollectionName, field: unknown): QueryProblem {
   const fields = Object.keys(collections[collection]).filter((name) => sortColumnOf(collection, name) !== undefined);
   return invalid(`${collection} cannot be sorted by ${typeof field === 'string' ? `'${field}'` : 'this'}: use one of ${fields.join(', ')}`);
 }
@@ -196,7 +196,7 @@ export function cursorOf(order: Order, { values, partition, key }: Place): strin
 }
 
 /** Reads a cursor. It is valid only for the order that it was made with. */
-export function readCursor(order: Order, cursor: string): Place | QuestionProblem {
+export function readCursor(order: Order, cursor: string): Place | QueryProblem {
   try {
     const parsed: unknown = JSON.parse(Buffer.from(cursor, 'base64').toString());
     if (Array.isArray(parsed)) {

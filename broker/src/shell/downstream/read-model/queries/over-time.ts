@@ -3,7 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { boundOf, type Durations, durationsOf } from '../../../../summaries/durations.ts';
 import { dateMs } from '../date-text.ts';
 import { remembered, SUMS_INCOMPLETE_UNTIL } from '../meta.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import { query, type Sql, type SqlRow, type Statement } from '../statements.ts';
 import { IS_STOPPED_BY_ERROR } from '../time-sums/open-jobs-sql.ts';
 import type { OverTime } from '../time-sums/over-time-types.ts';
@@ -13,7 +13,7 @@ import { invalid, type PartitionNumbers } from './values.ts';
 
 /** Intervals of one answer. */
 const INTERVALS_MAX = 1_000;
-/** Rows of one partition that a question reads. */
+/** Rows of one partition that a query reads. */
 const ROWS_MAX = 100_000;
 
 const NAMES = ['processDefinitionId', 'jobType', 'tenantId'] as const;
@@ -27,17 +27,17 @@ interface Intervals {
 
 export function* overTime(_numbers: PartitionNumbers, about: OverTime['about'], condition: Condition): Items<'overTime'> {
   const intervals = intervalsOf(about);
-  if (isProblem<QuestionProblem>(intervals)) return intervals;
+  if (isProblem<QueryProblem>(intervals)) return intervals;
   const marks = yield* remembered();
   const { processDefinitionId, tenantId, jobType } = about;
   const visible = yield* condition('processDefinitions', { processDefinitionId, tenantId });
-  if (isProblem<QuestionProblem>(visible)) return visible;
+  if (isProblem<QueryProblem>(visible)) return visible;
   const rows = yield sumsAndBacklog(visible, jobType, intervals.fromMs);
-  if (rows.length > ROWS_MAX) return invalid(`the question needs more than ${ROWS_MAX} sums: name a process, or use a later 'from'`);
+  if (rows.length > ROWS_MAX) return invalid(`the query needs more than ${ROWS_MAX} sums: name a process, or use a later 'from'`);
   return itemsOf(rows, intervals, Number(marks.get(SUMS_INCOMPLETE_UNTIL) ?? Number.NEGATIVE_INFINITY));
 }
 
-function intervalsOf(about: OverTime['about']): Intervals | QuestionProblem {
+function intervalsOf(about: OverTime['about']): Intervals | QueryProblem {
   const unknown = Object.keys(about).find((name) => !MEMBERS.includes(name));
   if (unknown !== undefined) return invalid(`the statistic has no member '${unknown}': use ${MEMBERS.join(', ')}`);
   const wrong = NAMES.find((name) => about[name] !== undefined && typeof about[name] !== 'string');
@@ -85,7 +85,7 @@ function itemsOf(
   rows: readonly SqlRow[],
   { fromMs, resolutionMs, count }: Intervals,
   incompleteUntilMs: number,
-): readonly OverTime['item'][] | QuestionProblem {
+): readonly OverTime['item'][] | QueryProblem {
   // The last one has all that is later than the answer.
   const all = Array.from({ length: count + 1 }, (): Sums => new Map());
   let neededMs = 0;

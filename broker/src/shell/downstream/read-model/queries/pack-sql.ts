@@ -1,11 +1,11 @@
 /**
  * The keys and names of packed variables are in no index. These conditions lead to their packs. Each follows from a part of the
- * question, which must be tested beside it.
+ * query, which must be tested beside it.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { storableJson } from '../../exporters/targets/postgres-json.ts';
 import { indexedPart } from '../long-values.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import type { Sql, Statements } from '../statements.ts';
 import { CHECKED_PACKED_VARIABLES, PACK_SIZE_MAX, PACKED_VALUES, PACKED_VARIABLES } from '../variable-packs.ts';
 import { ALL, type FilterSql, joined, type LooseFilter, type Test, testsOf } from './conditions.ts';
@@ -78,7 +78,7 @@ function withNames(names: readonly (string | number)[], value: string | undefine
 
 export function testsOn(filter: LooseFilter, name: string): readonly Test[] {
   const tests = filter[name] === undefined ? [] : testsOf(name, filter[name]);
-  return isProblem<QuestionProblem>(tests) ? [] : tests;
+  return isProblem<QueryProblem>(tests) ? [] : tests;
 }
 
 /** These fields are never null, so null selects nothing. */

@@ -1,4 +1,4 @@
-/** Answers questions about one partition from its database. Runs in the thread of the questions. */
+/** Answers queries about one partition from its database. Runs in the thread of the queries. */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
@@ -6,9 +6,9 @@ import type { Dialect } from '../dialect.ts';
 import { wholeValueSql } from '../long-values.ts';
 import { COMPLETE_SINCE, HAS_RUN_STATES, readNumber, remembered } from '../meta.ts';
 import { checkOutcomes } from '../outcome-check.ts';
-import type { QuestionOptions, QuestionProblem, Search } from '../queries.ts';
+import type { QueryOptions, QueryProblem, Search } from '../queries.ts';
 import { DOCUMENTS_PER_READ, hasDocuments, readDocuments } from '../run-documents.ts';
-import { query, type Sql, type SqlRow, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import { type Sql, type SqlRow, type SqlValue, type Statement, type Statements, query as sqlQuery } from '../statements.ts';
 import { CHECKED_FIELDS, checksumColumn, checkText } from '../text-checksums.ts';
 import { checkVariable, hasChecksums } from '../variable-checksums.ts';
 import { hasPacks } from '../variable-packs.ts';
@@ -23,7 +23,7 @@ import { packRows, rowsOfFilter, type SharedRows } from './pack-sql.ts';
 import { withRunCandidates } from './run-candidates.ts';
 import { statistics } from './statistics.ts';
 import { withSuspensions } from './suspension-sql.ts';
-import type { Answers, Question } from './thread-messages.ts';
+import type { Answers, Query } from './thread-messages.ts';
 import { fromStored, invalid, namedField, type PartitionNumbers } from './values.ts';
 import { frequentValues } from './variable-sql.ts';
 import { visibleSql } from './visible-sql.ts';
@@ -38,13 +38,13 @@ const LIMIT_DEFAULT = 100;
 /** The items of a partition come with their places if they have at most their share of this, or at most this each; bytes. */
 const INLINE_BYTES_MAX = 1024 * 1024;
 const SMALL_ITEM_BYTES = 1024;
-const NOT_UPGRADED: QuestionProblem = { kind: 'unavailable', problem: 'the history of an old release is being upgraded: repeat the call' };
+const NOT_UPGRADED: QueryProblem = { kind: 'unavailable', problem: 'the history of an old release is being upgraded: repeat the call' };
 const NO_TOTAL = { count: 0, hasMore: false };
 const BY_KEY: Order = { columns: [], isDescending: false };
 
 /** An item with its place in the order. */
 export interface PlacedItem {
-  /** Absent if it is large: the question `items` gets it, when it is known to be on the page. */
+  /** Absent if it is large: the query `items` gets it, when it is known to be on the page. */
   readonly item?: Readonly<Record<string, unknown>>;
   readonly place: Place;
   /** The size of its texts. */
@@ -59,9 +59,9 @@ export interface PartialPage {
   readonly hasMore: boolean;
 }
 
-/** What a question may see, and where. */
+/** What a query may see, and where. */
 interface Scope {
-  readonly visible: QuestionOptions['visible'];
+  readonly visible: QueryOptions['visible'];
   readonly hasPacks: boolean;
   readonly hasDocuments: boolean;
   readonly hasChecksums: boolean;
@@ -84,8 +84,8 @@ interface Selection {
   readonly itemBytesMax?: number | undefined;
 }
 
-/** The questions about one partition, as statements for its database. */
-export class PartitionQuestions {
+/** The queries about one partition, as statements for its database. */
+export class PartitionQueries {
   readonly #numbers: PartitionNumbers;
   readonly #dialect: Dialect;
 
@@ -94,11 +94,11 @@ export class PartitionQuestions {
     this.#dialect = dialect;
   }
 
-  /** Answers a question. `completeSinceMs`: see `Answered`. */
+  /** Answers a query. `completeSinceMs`: see `Answered`. */
   *ask(
-    question: Question,
-    visible: QuestionOptions['visible'],
-  ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
+    query: Query,
+    visible: QueryOptions['visible'],
+  ): Statements<{ readonly answer: Answers[keyof Answers] | QueryProblem; readonly completeSinceMs: number | undefined }> {
     const known = yield* remembered();
     // A shared database is upgraded by the leader of its partition, which may not have started yet.
     if (!known.has(HAS_RUN_STATES)) return { answer: NOT_UPGRADED, completeSinceMs: undefined };
@@ -108,35 +108,32 @@ export class PartitionQuestions {
       hasDocuments: hasDocuments(this.#dialect, known),
       hasChecksums: hasChecksums(this.#dialect, known),
     };
-    const answer = yield* withSuspensions(this.#answer(question, scope), known, this.#numbers);
+    const answer = yield* withSuspensions(this.#answer(query, scope), known, this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }
 
-  #answer(question: Question, scope: Scope): Statements<Answers[keyof Answers] | QuestionProblem> {
-    if (question.kind === 'search') return this.#search(question, scope);
-    if (question.kind === 'items') return this.#items(question, scope);
-    if (question.kind === 'get') return this.#get(question.collection, question.key, scope);
-    if (question.kind === 'file') return this.#deployedFile(question.key, scope);
+  #answer(query: Query, scope: Scope): Statements<Answers[keyof Answers] | QueryProblem> {
+    if (query.kind === 'search') return this.#search(query, scope);
+    if (query.kind === 'items') return this.#items(query, scope);
+    if (query.kind === 'get') return this.#get(query.collection, query.key, scope);
+    if (query.kind === 'file') return this.#deployedFile(query.key, scope);
     const condition: Condition = (collection, filter) => this.#condition(collection, filter, scope);
-    return statistics[question.name](this.#numbers, question.about as never, condition);
+    return statistics[query.name](this.#numbers, query.about as never, condition);
   }
 
   /** Returns the first items behind the cursor of a search, and counts all matches. */
-  *#search(
-    { collection, search, defersLarge }: Extract<Question, { kind: 'search' }>,
-    scope: Scope,
-  ): Statements<PartialPage | QuestionProblem> {
+  *#search({ collection, search, defersLarge }: Extract<Query, { kind: 'search' }>, scope: Scope): Statements<PartialPage | QueryProblem> {
     const order = orderOf(collection, search.sort);
-    if (isProblem<QuestionProblem>(order)) return order;
+    if (isProblem<QueryProblem>(order)) return order;
     const range = rangeOf(search.page);
-    if (isProblem<QuestionProblem>(range)) return range;
+    if (isProblem<QueryProblem>(range)) return range;
     const cursor = search.page?.after ?? search.page?.before;
     const isLaterPage = cursor !== undefined && search.skipsTotal === true;
     const filter = yield* this.#condition(collection, search.filter, scope, isLaterPage);
-    if (isProblem<QuestionProblem>(filter)) return filter;
+    if (isProblem<QueryProblem>(filter)) return filter;
     const isBackward = search.page?.before !== undefined;
     const place = cursor === undefined ? undefined : readCursor(order, cursor);
-    if (isProblem<QuestionProblem>(place)) return place;
+    if (isProblem<QueryProblem>(place)) return place;
     const parts = place === undefined ? [filter] : [filter, beyondSql(collection, order, place, isBackward, this.#numbers.number)];
     const limit = range.limit + range.from;
     // A power of two, because it is part of the statement, and statements are kept.
@@ -153,7 +150,7 @@ export class PartitionQuestions {
     return { items, ...(search.skipsTotal === true ? NO_TOTAL : yield* this.#count(collection, filter, shared)) };
   }
 
-  *#items({ collection, keys, fullValues }: Extract<Question, { kind: 'items' }>, scope: Scope): Statements<Answers['items']> {
+  *#items({ collection, keys, fullValues }: Extract<Query, { kind: 'items' }>, scope: Scope): Statements<Answers['items']> {
     const { visible } = scope;
     const shared = sharedRowsOf(collection, scope).map((rows) => ({ rows, lead: rows.withKeys(keys) }));
     const parts = [
@@ -163,10 +160,10 @@ export class PartitionQuestions {
     return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, { isCut: !fullValues, scope, shared });
   }
 
-  *#get(collection: CollectionName, key: string, scope: Scope): Statements<PlacedItem['item'] | QuestionProblem> {
+  *#get(collection: CollectionName, key: string, scope: Scope): Statements<PlacedItem['item'] | QueryProblem> {
     const [keyField = ''] = Object.keys(collections[collection]);
     const filter = yield* this.#condition(collection, { [keyField]: key }, scope);
-    if (isProblem<QuestionProblem>(filter)) return filter;
+    if (isProblem<QueryProblem>(filter)) return filter;
     const shared = yield* this.#sharedOf(collection, { [keyField]: key }, scope);
     const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { scope, shared });
     return found?.item;
@@ -182,7 +179,7 @@ export class PartitionQuestions {
     const counter = yield* this.#condition('forms', { formKey: key }, scope);
     if (isProblem(counter)) return undefined;
     const checksum = scope.hasChecksums ? `, x.${checksumColumn('content')}` : '';
-    const [row] = yield query(`SELECT x.name, x.content${checksum} FROM file x WHERE ${counter.text}`, counter.parameters);
+    const [row] = yield sqlQuery(`SELECT x.name, x.content${checksum} FROM file x WHERE ${counter.text}`, counter.parameters);
     if (row === undefined) return undefined;
     checkText(row, 'content');
     return { resourceName: String(row['name']), content: new Uint8Array(row['content'] as Uint8Array) };
@@ -193,15 +190,15 @@ export class PartitionQuestions {
     filter: LooseFilter | undefined,
     { visible, hasPacks, hasDocuments }: Scope,
     isLaterPage = false,
-  ): Statements<FilterSql | QuestionProblem> {
+  ): Statements<FilterSql | QueryProblem> {
     const context = { collection, numbers: this.#numbers, dialect: this.#dialect, frequent: new Set<string>(), hasPacks };
     const checked = filterSql(context, filter);
-    if (isProblem<QuestionProblem>(checked)) return checked;
+    if (isProblem<QueryProblem>(checked)) return checked;
     const documents = hasDocuments ? yield* documentMatches(context, filter) : undefined;
-    if (isProblem<QuestionProblem>(documents)) return documents;
+    if (isProblem<QueryProblem>(documents)) return documents;
     const frequent = this.#dialect.needsFrequentValues ? yield* frequentValues({ ...context, documents }, filter) : context.frequent;
     const own = documents === undefined && frequent.size === 0 ? checked : filterSql({ ...context, documents, frequent }, filter);
-    if (isProblem<QuestionProblem>(own)) return own;
+    if (isProblem<QueryProblem>(own)) return own;
     const narrowed = collection === 'runs' ? yield* withRunCandidates(this.#dialect, own, filter, isLaterPage) : own;
     return visible === undefined ? narrowed : joined('AND', [narrowed, visibleSql(collection, visible)]);
   }
@@ -232,8 +229,8 @@ export class PartitionQuestions {
     );
     const all = unionOf([own, ...others].map(({ text, parameters }) => ({ text: `SELECT * FROM (${text})`, parameters })));
     const rows = yield others.length === 0
-      ? this.#query(own.text, own.parameters)
-      : this.#query(`${all.text} ORDER BY ${selectedOrderSql(order, isBackward)} LIMIT ?`, [...all.parameters, limit]);
+      ? this.#statement(own.text, own.parameters)
+      : this.#statement(`${all.text} ORDER BY ${selectedOrderSql(order, isBackward)} LIMIT ?`, [...all.parameters, limit]);
     yield* checkDocuments(rows.filter(({ in_document, bytes }) => in_document !== null && Number(bytes) <= itemBytesMax));
     // Results are read by key. A list would pay for each of its rows.
     if (isChecked && (collection === 'processInstances' || collection === 'runs') && rows.length === 1)
@@ -267,16 +264,16 @@ export class PartitionQuestions {
         parameters: [...lead.parameters, ...parameters],
       })),
     ]);
-    const [found] = yield this.#query(`SELECT count(*) AS count FROM (${matches.text} LIMIT ${max + 1}) found`, matches.parameters);
+    const [found] = yield this.#statement(`SELECT count(*) AS count FROM (${matches.text} LIMIT ${max + 1}) found`, matches.parameters);
     const count = Number(found?.['count']);
     return { count: Math.min(count, max), hasMore: count > max };
   }
 
   /** Fills in what the text of the columns leaves open. */
-  #query(sql: string, parameters: readonly SqlValue[]): Statement {
+  #statement(sql: string, parameters: readonly SqlValue[]): Statement {
     const { partitionId, number } = this.#numbers;
     const values = { ':partition': String(partitionId), ':base': String(BigInt(number) << 51n), ':flows': this.#dialect.lines('x.flows') };
-    return query(
+    return sqlQuery(
       Object.entries(values).reduce((text, [name, value]) => text.replaceAll(name, value), sql),
       parameters,
     );
@@ -306,7 +303,7 @@ function checkRow(collection: CollectionName, row: SqlRow): void {
   for (const [field, column] of Object.entries(CHECKED_FIELDS[collection] ?? {})) checkText(row, column, field);
 }
 
-/** Returns the tables of a question about variables, with those of shared rows in place of the others. */
+/** Returns the tables of a query about variables, with those of shared rows in place of the others. */
 function inShared(tables: string, rows: SharedRows, isChecked = false): string {
   return tables.replace('variable x', `${rows.variables(isChecked)} x`);
 }
@@ -338,7 +335,7 @@ function neededTables(collection: CollectionName, condition: string): string {
 }
 
 /** Checks the limits of a page. */
-export function rangeOf(page: Search<CollectionName>['page']): { readonly limit: number; readonly from: number } | QuestionProblem {
+export function rangeOf(page: Search<CollectionName>['page']): { readonly limit: number; readonly from: number } | QueryProblem {
   const { limit = LIMIT_DEFAULT, from = 0, after, before } = page ?? {};
   const wrong = Object.entries({ limit, from }).find(([, value]) => !Number.isInteger(value) || value < 0 || value > ITEMS_MAX);
   if (wrong !== undefined) return invalid(`page.${wrong[0]} is ${wrong[1]}: use a number from 0 to ${ITEMS_MAX}`);

@@ -1,10 +1,10 @@
-/** The thread that answers questions, seen from the broker. */
+/** The thread that answers queries, seen from the broker. */
 import { Worker } from 'node:worker_threads';
 import { threadFile } from '../../../platform/thread-file.ts';
 import type { Timers } from '../../../platform/timers.ts';
-import type { Answered, Asked, QuestionSettings } from './thread-messages.ts';
+import type { Answered, Asked, QuerySettings } from './thread-messages.ts';
 
-/** Limit of questions that wait for an answer. Further ones are refused. */
+/** Limit of queries that wait for an answer. Further ones are refused. */
 const WAITING_MAX = 1_000;
 
 const ended: Omit<Answered, 'id'> = {
@@ -20,15 +20,15 @@ const busy: Omit<Answered, 'id'> = {
   completeSinceMs: undefined,
 };
 
-/** Starts with the first question, and again after a fault. */
-export class QuestionThread {
-  readonly #settings: QuestionSettings;
+/** Starts with the first query, and again after a fault. */
+export class QueryThread {
+  readonly #settings: QuerySettings;
   readonly #waiting = new Map<number, (answered: Omit<Answered, 'id'>) => void>();
   #worker: Worker | undefined;
   #lastId = 0;
   #isClosed = false;
 
-  constructor(settings: QuestionSettings) {
+  constructor(settings: QuerySettings) {
     this.#settings = settings;
   }
 
@@ -44,7 +44,7 @@ export class QuestionThread {
     });
   }
 
-  /** The thread ends itself behind the waiting questions, or is ended after `waitMsMax`; see `ExporterSpec.closeMs`. */
+  /** The thread ends itself behind the waiting queries, or is ended after `waitMsMax`; see `ExporterSpec.closeMs`. */
   async close(timers: Timers, waitMsMax: number): Promise<void> {
     this.#isClosed = true;
     const worker = this.#worker;

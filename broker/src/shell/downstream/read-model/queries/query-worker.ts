@@ -1,21 +1,21 @@
-/** The program of the thread that answers questions. It only reads the databases. */
+/** The program of the thread that answers queries. It only reads the databases. */
 import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import { databasePath } from '../copy/database-files.ts';
 import { isDamage, SqlDatabase } from '../database.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import type { Database } from '../statements.ts';
-import { PartitionQuestions } from './partition-queries.ts';
-import type { Answered, Answers, Asked, QuestionSettings } from './thread-messages.ts';
+import { PartitionQueries } from './partition-queries.ts';
+import type { Answered, Answers, Asked, QuerySettings } from './thread-messages.ts';
 import type { PartitionNumbers } from './values.ts';
 
 const port = parentPort;
 if (port === null) throw new Error('Expected to run in a thread of the broker');
-const { folder, url } = workerData as QuestionSettings;
+const { folder, url } = workerData as QuerySettings;
 
-/** Connections to PostgreSQL. Further questions wait for one. */
+/** Connections to PostgreSQL. Further queries wait for one. */
 const CONNECTIONS_MAX = 4;
 /** Time between two looks for files that were replaced, in milliseconds. */
 const LOOK_MS = 2_000;
@@ -25,7 +25,7 @@ interface Opened {
   /** Tells a file from one that was built anew in its place. Undefined with PostgreSQL. */
   readonly file: string | undefined;
   readonly database: Database;
-  readonly questions: PartitionQuestions;
+  readonly queries: PartitionQueries;
 }
 
 const partitions = new Map<number, Opened>();
@@ -49,12 +49,12 @@ function close(partitionId: number): void {
   void known?.database.close();
 }
 
-/** A file that an erasure has replaced stays on the disk while it is open, and no further question may come. */
+/** A file that an erasure has replaced stays on the disk while it is open, and no further query may come. */
 function closeReplaced(): void {
   try {
     for (const [partitionId, { file }] of partitions) if (fileAt(databasePath(folder, partitionId)) !== file) close(partitionId);
   } catch {
-    // The next question reports a folder that cannot be read.
+    // The next query reports a folder that cannot be read.
   }
   systemPlatform.timers.schedule(LOOK_MS, closeReplaced);
 }
@@ -66,28 +66,28 @@ function open(numbers: PartitionNumbers): Opened | undefined {
   if ((known !== undefined && known.file === file) || (path !== undefined && file === undefined)) return known;
   close(numbers.partitionId);
   const database = openPostgres?.(numbers.number) ?? new SqlDatabase(path ?? '');
-  const opened = { file, database, questions: new PartitionQuestions(numbers, database.dialect) };
+  const opened = { file, database, queries: new PartitionQueries(numbers, database.dialect) };
   partitions.set(numbers.partitionId, opened);
   return opened;
 }
 
-async function answer({ id, partitions: asked, question, visible }: Asked, damaged: (partitionId: number) => void): Promise<Answered> {
+async function answer({ id, partitions: asked, query, visible }: Asked, damaged: (partitionId: number) => void): Promise<Answered> {
   const found = await Promise.all(
     asked.map(async (numbers) => {
       try {
         const opened = open(numbers);
-        if (opened !== undefined) return await opened.database.read(opened.questions.ask(question, visible));
+        if (opened !== undefined) return await opened.database.read(opened.queries.ask(query, visible));
       } catch (error) {
         if (isDamage(error)) damaged(numbers.partitionId);
         throw error;
       }
       const problem = `the read model of partition ${numbers.partitionId} is starting`;
-      return { answer: { kind: 'unavailable', problem } satisfies QuestionProblem, completeSinceMs: undefined };
+      return { answer: { kind: 'unavailable', problem } satisfies QueryProblem, completeSinceMs: undefined };
     }),
   );
   const answers: Answers[keyof Answers][] = [];
   for (const { answer: one } of found) {
-    if (isProblem<QuestionProblem>(one)) return { id, answers: one, completeSinceMs: undefined };
+    if (isProblem<QueryProblem>(one)) return { id, answers: one, completeSinceMs: undefined };
     answers.push(one);
   }
   const since = found.flatMap(({ completeSinceMs }) => completeSinceMs ?? []);

@@ -1,7 +1,7 @@
 /** Fields of filters that are no columns of their collection: they select items by other rows. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import {
   ALL,
   type FilterContext,
@@ -53,7 +53,7 @@ export const relatedFields: { readonly [C in CollectionName]?: RelatedFields } =
 function memberSql(context: FilterContext, list: string, name: string, condition: unknown): Result {
   const field = { name: `userTasks.${name}`, field: collections.userTasks.assignee };
   const tests = condition === undefined ? [] : testsOf(field.name, condition);
-  if (isProblem<QuestionProblem>(tests)) return tests;
+  if (isProblem<QueryProblem>(tests)) return tests;
   // An empty list is one missing member.
   const some = (wanted: readonly Test[]): Result =>
     within(
@@ -97,7 +97,7 @@ function rowSql(context: FilterContext, filter: LooseFilter, columns: Readonly<R
   for (const [name, sql] of Object.entries(columns)) {
     const field = namedField('processInstances', name);
     const tests = field === undefined || filter[name] === undefined ? [] : testsOf(field.name, filter[name]);
-    if (isProblem<QuestionProblem>(tests)) return [tests];
+    if (isProblem<QueryProblem>(tests)) return [tests];
     for (const test of tests)
       if (test.operator === '$exists' && !test.exists) parts.push(not(has([])));
       else if (field !== undefined) conditions.push(testSql(context, field, sql, test));
@@ -116,7 +116,7 @@ function ancestorSql(
   if (filter[name] === undefined) return [];
   const field = { name: `incidents.${name}`, field: collections.incidents[name] };
   const tests = testsOf(field.name, filter[name]);
-  if (isProblem<QuestionProblem>(tests)) return [tests];
+  if (isProblem<QueryProblem>(tests)) return [tests];
   if (tests.some(({ operator }) => operator !== '$in')) return [invalid(`${field.name} has another operator than $eq and $in: use these`)];
   return [tests.length === 0 ? NOTHING : below((sql) => conditionSql(context, field, sql, filter[name]))];
 }

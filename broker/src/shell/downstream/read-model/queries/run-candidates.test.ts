@@ -5,8 +5,8 @@ import { LEVELS } from '../../../../core/protocol/levels.ts';
 import { prepareSchema } from '../schema.ts';
 import { change } from '../statements.ts';
 import { inOrder, planOf, testDatabase } from '../test-database.suite.ts';
-import { PartitionQuestions } from './partition-queries.ts';
-import type { Question } from './thread-messages.ts';
+import { PartitionQueries } from './partition-queries.ts';
+import type { Query } from './thread-messages.ts';
 
 const databases = testDatabase();
 const DEFINITION = `INSERT INTO definition (key, name, tenant, version_tag) VALUES (1, 'mail', '<default>', '${JOB_VERSION_TAG}')`;
@@ -27,14 +27,14 @@ test.each([
   onTestFinished(() => database.close());
   await database.transaction(prepareSchema(database.dialect, LEVELS.max));
   await database.transaction(inOrder(...ROWS.map((text) => change(text))));
-  const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
+  const queries = new PartitionQueries({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
   const filter = { ...own, tenantId: '<default>', nextKey: { $exists: false } };
   const search = { filter, sort: [{ field: 'startDate', order: 'DESC' }], skipsTotal: true };
-  for (const question of [
+  for (const query of [
     { kind: 'statistics', name: 'runs', about: { filter } },
     { kind: 'search', collection: 'runs', search },
   ]) {
-    const steps = await database.read(planOf(questions.ask(question as Question, undefined)));
+    const steps = await database.read(planOf(queries.ask(query as Query, undefined)));
     expect(steps.join('\n')).toContain(`INDEX ${index}`);
     expect(steps.filter((step) => /^(SCAN|SEARCH) (x|instance)\b/.test(step) && !step.includes('(rowid=?)'))).toEqual([]);
   }
@@ -63,18 +63,18 @@ test.each([
     onTestFinished(() => database.close());
     await database.transaction(prepareSchema(database.dialect, LEVELS.max));
     await database.transaction(inOrder(...busyRows(ended, others).map((text) => change(text))));
-    const questions = new PartitionQuestions({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
+    const queries = new PartitionQueries({ partitionId: 1, number: 1, deploymentPartition: 1 }, database.dialect);
     const filter = { ...own, tenantId: '<default>', nextKey: { $exists: false } };
-    const count = { kind: 'statistics', name: 'runs', about: { filter } } as Question;
+    const count = { kind: 'statistics', name: 'runs', about: { filter } } as Query;
     const list = {
       kind: 'search',
       collection: 'runs',
       search: { filter, sort: [{ field: 'startDate', order: 'DESC' }] },
-    } as unknown as Question;
-    expect((await database.read(questions.ask(count, undefined))).answer).toMatchObject([{ state: 'WAITING', count: 2 }]);
-    expect((await database.read(questions.ask(list, undefined))).answer).toMatchObject({ count: 2 });
-    for (const question of [count, list]) {
-      const steps = (await database.read(planOf(questions.ask(question, undefined)))).filter((step) => /^(SCAN|SEARCH) x\b/.test(step));
+    } as unknown as Query;
+    expect((await database.read(queries.ask(count, undefined))).answer).toMatchObject([{ state: 'WAITING', count: 2 }]);
+    expect((await database.read(queries.ask(list, undefined))).answer).toMatchObject({ count: 2 });
+    for (const query of [count, list]) {
+      const steps = (await database.read(planOf(queries.ask(query, undefined)))).filter((step) => /^(SCAN|SEARCH) x\b/.test(step));
       expect(
         steps.every((step) => step.includes('INDEX instance_active')),
         steps.join('\n'),

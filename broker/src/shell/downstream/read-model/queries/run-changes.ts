@@ -2,7 +2,7 @@
 import { JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { HAS_REMOVED_RUNS, POSITION, readNumber, remembered } from '../meta.ts';
-import type { QuestionProblem, Statistics } from '../queries.ts';
+import type { QueryProblem, Statistics } from '../queries.ts';
 import { IS_UNFINISHED_JOB } from '../schema.ts';
 import { query, type Sql } from '../statements.ts';
 import type { Condition, Items } from './grouped-counts.ts';
@@ -43,7 +43,7 @@ export function* removedRuns(
   condition: Condition,
 ): Items<'removedRuns'> {
   const found = yield* condition('processDefinitions', { ...definitions, versionTag: JOB_VERSION_TAG });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   if ((yield* readNumber(HAS_REMOVED_RUNS)) === undefined) return [];
   const rows = yield query(
     `SELECT r.key, r.position, r.started, x.process, x.tenant FROM removed_run r JOIN definition x ON x.key = r.definition

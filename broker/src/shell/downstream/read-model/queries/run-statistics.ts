@@ -5,7 +5,7 @@ import { JOB_TASK_ID, JOB_VERSION_TAG } from '../../../../core/protocol/job-defi
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { RunState } from '../../../../core/protocol/values/run.ts';
 import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB } from '../collections.ts';
-import type { QuestionProblem, Statistics } from '../queries.ts';
+import type { QueryProblem, Statistics } from '../queries.ts';
 import { runStateNumber } from '../run-collection.ts';
 import { query, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
 import type { Condition, Items } from './grouped-counts.ts';
@@ -36,7 +36,7 @@ const TERMINATED = `SELECT x.definition, count(*) AS seen,
 
 export function* runTypes(_numbers: PartitionNumbers, _about: Statistics['runTypes']['about'], condition: Condition): Items<'runTypes'> {
   const found = yield* condition('processDefinitions', { versionTag: JOB_VERSION_TAG });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const terminated = new Map((yield query(TERMINATED)).map((row) => [row['definition'], row]));
   const isCut = [...terminated.values()].reduce((sum, { seen }) => sum + Number(seen), 0) >= COUNTED_MAX;
   const sql = `SELECT x.key, x.name, x.tenant, c.completed, c.canceled, (SELECT count(*) FROM ${PARKED}) AS parked,
@@ -81,7 +81,7 @@ export function* runErrors(
   condition: Condition,
 ): Items<'runErrors'> {
   const found = yield* condition('processDefinitions', { versionTag: JOB_VERSION_TAG, name: type, tenantId });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const sql = `SELECT x.key, x.name, x.tenant, c.last_completed, CASE WHEN place <= ${ERRORS_OF_TYPE_MAX} THEN hash END AS code, ${SUMS}
     FROM (${ERRORS}) g JOIN definition x ON x.key = g.definition ${WITH_TASK} WHERE ${found.text}
     GROUP BY 1, 2, 3, 4, 5 ORDER BY min(place) LIMIT ${GROUPS_MAX}`;

@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { ERROR_TYPES } from '../../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
 import { BACKING_OFF, collections, JOB_STATES, PARKED_JOB } from '../collections.ts';
-import type { QuestionProblem, Statistics } from '../queries.ts';
+import type { QueryProblem, Statistics } from '../queries.ts';
 import { runStateNumber } from '../run-collection.ts';
 import { FAILURES_IN_A_ROW } from '../schema.ts';
 import { query, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
@@ -84,7 +84,7 @@ function* elements(numbers: PartitionNumbers, about: Statistics['elements']['abo
   });
   if (!('processInstanceKey' in about) && about.filter === undefined) {
     const found = yield* condition('processDefinitions', { processDefinitionKey: about.processDefinitionKey });
-    if (isProblem<QuestionProblem>(found)) return found;
+    if (isProblem<QueryProblem>(found)) return found;
     const incidentCount = `SELECT count(*) FROM element e WHERE e.definition = c.definition AND e.element = c.element AND e.state = 0 AND ${HAS_INCIDENT}`;
     const sql = `SELECT c.element, activated - completed - canceled AS active, completed, canceled, (${incidentCount}) AS incidents,
       CASE WHEN EXISTS (SELECT 1 FROM incident n WHERE n.state = 0) THEN (${incidentCount} AND e.type = ${BODY}) ELSE 0 END AS bodies,
@@ -94,7 +94,7 @@ function* elements(numbers: PartitionNumbers, about: Statistics['elements']['abo
   }
   const filter = 'processInstanceKey' in about ? about : { $and: [about.filter], processDefinitionKey: about.processDefinitionKey };
   const found = yield* condition('processInstances', filter);
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const sql = `SELECT e.element, ${COUNTS} FROM ${sources.processInstances.from} JOIN element e ON e.instance = x.key
     WHERE ${found.text} AND e.type != ${BODY} GROUP BY e.element ORDER BY e.element`;
   return (yield query(sql, found.parameters)).map(item);
@@ -106,7 +106,7 @@ function* reachedElements(
   condition: Condition,
 ): Items<'reachedElements'> {
   const found = yield* condition('processDefinitions', processDefinitionId === undefined ? {} : { processDefinitionId });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const sql = `SELECT DISTINCT x.process, c.element, coalesce(n.name, c.element) AS name FROM element_count c
     JOIN definition x ON x.key = c.definition LEFT JOIN element_name n ON n.definition = c.definition AND n.element = c.element
     WHERE ${found.text} ORDER BY x.process, c.element, name`;
@@ -124,7 +124,7 @@ function* processInstances(
   condition: Condition,
 ): Items<'processInstances'> {
   const found = yield* condition('processDefinitions', processDefinitionId === undefined ? {} : { processDefinitionId });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   // To count the entries of an index for each definition costs a tenth of what it costs to group all instances.
   const countWith = (condition: string): string =>
     `(SELECT count(*) FROM instance i WHERE i.state = 0 AND i.definition = x.key AND ${condition})`;
@@ -146,7 +146,7 @@ function* processInstances(
 
 function* errors(numbers: PartitionNumbers, { filter }: Statistics['errors']['about'], condition: Condition): Items<'errors'> {
   const found = yield* condition('incidents', filter);
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const sql = `SELECT x.definition, d.process, x.element, x.type, x.hash, min(x.message) AS lowest, max(x.message) AS highest,
     count(*) AS count, count(DISTINCT x.instance) AS instances, min(x.created) AS first, max(x.created) AS last, c.last_completed
     FROM ${sources.incidents.from} LEFT JOIN element_count c ON c.definition = x.definition AND c.element = x.element
@@ -245,7 +245,7 @@ function* failingJobs(): Statements<(group: SqlRow) => Pick<Statistics['jobs']['
 
 function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['jobs']['about'], condition: Condition): Items<'jobs'> {
   const found = yield* condition('processDefinitions', {});
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const isOfType = type === undefined ? '' : 'AND type = ?';
   // There are few kinds. To count the entries of an index for each costs a quarter of what it costs to group all jobs.
   const kinds = `WITH RECURSIVE kind (key) AS (
@@ -299,7 +299,7 @@ function* jobQueues(
   condition: Condition,
 ): Items<'jobQueues'> {
   const found = yield* condition('processDefinitions', { tenantId });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const sql = `WITH d AS MATERIALIZED (SELECT x.key, ${isTypeSuspended('?', 'x.tenant')} AS is_suspended FROM definition x WHERE ${found.text})
     SELECT r.queue, count(*) AS jobs, count(o.deadline) AS running FROM (SELECT n.instance, n.deadline FROM d CROSS JOIN job n
     WHERE n.ended IS NULL AND n.type = ? AND n.definition = d.key AND n.state != ${PARKED_JOB} AND n.state < ${BACKING_OFF}
@@ -319,7 +319,7 @@ function* retries(
   condition: Condition,
 ): Items<'retries'> {
   const found = yield* condition('incidents', {});
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   if (!/^\d{1,19}$/.test(batchOperationKey)) return invalid(`batchOperationKey is '${batchOperationKey}': use a key in decimal digits`);
   const sql = `SELECT ${countOf('e.state != 0')} AS gone, ${countOf('e.state = 0 AND e.incident IS NOT NULL')} AS failed,
     ${countOf('e.state = 0 AND e.incident IS NULL')} AS waiting
@@ -334,9 +334,9 @@ function* callHierarchy(
   condition: Condition,
 ): Items<'callHierarchy'> {
   const found = yield* condition('processInstances', { processInstanceKey });
-  if (isProblem<QuestionProblem>(found)) return found;
+  if (isProblem<QueryProblem>(found)) return found;
   const visible = yield* condition('processDefinitions', {});
-  if (isProblem<QuestionProblem>(visible)) return visible;
+  if (isProblem<QueryProblem>(visible)) return visible;
   const sql = `WITH RECURSIVE calling (key, parent, depth) AS (
     SELECT x.key, x.parent, 0 FROM ${sources.processInstances.from} WHERE ${found.text}
     UNION ALL SELECT i.key, i.parent, depth + 1 FROM calling JOIN instance i ON i.key = calling.parent)

@@ -1,5 +1,5 @@
 /**
- * Derives which instances are suspended. Columns name placeholders, which are filled in for each question: while no
+ * Derives which instances are suspended. Columns name placeholders, which are filled in for each query: while no
  * instance is suspended, the SQL is the same as without suspensions, and uses the same indexes.
  */
 
@@ -63,7 +63,7 @@ const PLACEHOLDERS: readonly (readonly [string, string, string])[] = [
   [':isSuspendedItself', 'FALSE', `(x.state = 0 AND ${ownSince('x')} IS NOT NULL)`],
 ];
 
-/** Runs the statements of a question with the placeholders filled in. `marks`: the table `meta`. */
+/** Runs the statements of a query with the placeholders filled in. `marks`: the table `meta`. */
 export function* withSuspensions<T>(
   statements: Statements<T>,
   marks: ReadonlyMap<string, string>,

@@ -1,11 +1,11 @@
-/** The messages between the broker and the thread that answers questions. */
+/** The messages between the broker and the thread that answers queries. */
 import type { CollectionName } from '../collections.ts';
-import type { QuestionOptions, QuestionProblem, Search, Statistics } from '../queries.ts';
+import type { QueryOptions, QueryProblem, Search, Statistics } from '../queries.ts';
 import type { PartialPage, PlacedItem } from './partition-queries.ts';
 import type { PartitionNumbers } from './values.ts';
 
 /** What to ask each partition. */
-export type Question =
+export type Query =
   | {
       readonly kind: 'search';
       readonly collection: CollectionName;
@@ -18,7 +18,7 @@ export type Question =
   | { readonly kind: 'file'; readonly key: string }
   | { readonly kind: 'statistics'; readonly name: keyof Statistics; readonly about: Statistics[keyof Statistics]['about'] };
 
-/** What one partition answers, by the kind of the question. */
+/** What one partition answers, by the kind of the query. */
 export interface Answers {
   readonly search: PartialPage;
   readonly items: readonly PlacedItem[];
@@ -28,25 +28,25 @@ export interface Answers {
 }
 
 /** Where the databases are. */
-export interface QuestionSettings {
+export interface QuerySettings {
   /** The folder of the files of SQLite. */
   readonly folder: string;
   /** The address of PostgreSQL, if the history is there. */
   readonly url: string | undefined;
 }
 
-/** A question on its way to the thread. */
+/** A query on its way to the thread. */
 export interface Asked {
   readonly id: number;
   readonly partitions: readonly PartitionNumbers[];
-  readonly question: Question;
-  readonly visible: QuestionOptions['visible'];
+  readonly query: Query;
+  readonly visible: QueryOptions['visible'];
 }
 
 /** The answers of all partitions, in the order in which they were asked; or the first problem. */
 export interface Answered {
   readonly id: number;
-  readonly answers: readonly Answers[keyof Answers][] | QuestionProblem;
+  readonly answers: readonly Answers[keyof Answers][] | QueryProblem;
   readonly completeSinceMs: number | undefined;
   /** The id of a partition whose file has proven to be damaged. */
   readonly damaged?: number | undefined;

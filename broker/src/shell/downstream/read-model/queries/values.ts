@@ -1,9 +1,9 @@
-/** Converts values between questions and answers on one side and the database on the other. */
+/** Converts values between queries and answers on one side and the database on the other. */
 import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import { dateMs } from '../date-text.ts';
 import type { ItemField } from '../field.ts';
-import type { QuestionProblem } from '../queries.ts';
+import type { QueryProblem } from '../queries.ts';
 import type { SqlValue } from '../statements.ts';
 import { DEFINITION_KEYS, REMOTE_KEYS } from './columns.ts';
 
@@ -31,7 +31,7 @@ const KEY_DIGITS = /^-?\d{1,19}$/;
 const SHOWN_MAX = 80;
 const INTEGER = /^-?\d{1,16}$/;
 
-export function invalid(problem: string): QuestionProblem {
+export function invalid(problem: string): QueryProblem {
   return { kind: 'invalid', problem };
 }
 
@@ -56,10 +56,10 @@ export function ownerOf({ name }: NamedField, numbers: PartitionNumbers): number
  * Returns the stored form of a value of a filter. A key of another partition is below or above all
  * that are stored.
  */
-export function toStored(field: NamedField, value: unknown, numbers: PartitionNumbers): string | number | QuestionProblem {
+export function toStored(field: NamedField, value: unknown, numbers: PartitionNumbers): string | number | QueryProblem {
   const { kind, words, unusedWords } = field.field;
   const text = String(value);
-  const wrong = (cure: string): QuestionProblem => invalid(`${field.name} is compared with '${text.slice(0, SHOWN_MAX)}': use ${cure}`);
+  const wrong = (cure: string): QueryProblem => invalid(`${field.name} is compared with '${text.slice(0, SHOWN_MAX)}': use ${cure}`);
   switch (kind) {
     case 'key':
       return KEY_DIGITS.test(text) ? storedKey(field, BigInt(text), numbers) : wrong('a key in decimal digits');

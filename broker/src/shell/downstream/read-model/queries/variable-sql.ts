@@ -2,7 +2,7 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { INDEXED_CHARACTERS, indexedPart, wholeValueSql } from '../long-values.ts';
-import type { QuestionProblem, VariableFilter } from '../queries.ts';
+import type { QueryProblem, VariableFilter } from '../queries.ts';
 import { DOCUMENT_VARIABLES } from '../run-documents.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
 import { PACKED_VALUES, PACKED_VARIABLES } from '../variable-packs.ts';
@@ -37,7 +37,7 @@ export function variablesSql(context: FilterContext, owner: string, column: 'ins
   const tables = ['variable', ...(withPacks ? [PACKED_VARIABLES] : []), ...(context.documents ? [DOCUMENT_VARIABLES] : [])];
   return filters.map(({ name, value }) => {
     const tests = testsOf(NAME, value);
-    if (isProblem<QuestionProblem>(tests)) return tests;
+    if (isProblem<QueryProblem>(tests)) return tests;
     const equal = equalScalar(tests);
     // Begins with the variables if few have the value, and with the instances if many have it.
     if (equal !== undefined && !context.frequent.has(JSON.stringify([name, equal]))) {

@@ -1,4 +1,4 @@
-/** The condition that leaves only what a caller may see. Every question has it. */
+/** The condition that leaves only what a caller may see. Every query has it. */
 
 import { SUSPENSION_KINDS } from '../../../../core/protocol/values/suspension.ts';
 import type { CollectionName } from '../collections.ts';

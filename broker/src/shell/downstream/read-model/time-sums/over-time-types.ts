@@ -1,4 +1,4 @@
-/** The question and the answer of the statistic `overTime`. */
+/** The query and the answer of the statistic `overTime`. */
 import type { Durations } from '../../../../summaries/durations.ts';
 import type { COUNTERS, HISTOGRAMS } from './sum-rows.ts';
 

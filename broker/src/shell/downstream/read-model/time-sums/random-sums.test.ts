@@ -22,7 +22,7 @@ const database = testDatabase();
 const COMMANDS = 60;
 const RESOLUTION_MS = 600_000;
 
-/** What a question is about. */
+/** What a query is about. */
 type Subject = { readonly processDefinitionId?: string; readonly jobType?: string };
 
 /** The search that finds the events of each counter, and the field with their time. */

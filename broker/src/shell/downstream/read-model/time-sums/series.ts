@@ -1,6 +1,6 @@
 /**
  * The table `time_series`: what sums are kept for. An event counts for its tenant, for its process, and that of a job also for its type
- * in this process. So a question reads few rows however many job types there are, and access rules can select by process.
+ * in this process. So a query reads few rows however many job types there are, and access rules can select by process.
  */
 import { type Dialect, isAmong } from '../dialect.ts';
 import { put, query, type SqlValue, type Statements } from '../statements.ts';

@@ -7,7 +7,7 @@ import { positionCountOf } from '../../../../core/protocol/expand-record.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { HAS_RUN_STATES, HAS_TIME_SUMS, remembered } from '../meta.ts';
-import type { QuestionOptions, ReadModel } from '../queries.ts';
+import type { QueryOptions, ReadModel } from '../queries.ts';
 import { type Batch, ReadModelWriter } from '../read-model-writer.ts';
 import { change, type Database, query } from '../statements.ts';
 import { event, inOrder, testDatabase } from '../test-database.suite.ts';
@@ -86,7 +86,7 @@ export class SummedHistory {
     for (let hasMore = true; hasMore;) hasMore = await this.#writer.deleteOld({ keepMs, keepBytes: 2 ** 40 }, nowMs, 1);
   }
 
-  async overTime(about: OverTime['about'], options?: QuestionOptions): Promise<readonly Interval[]> {
+  async overTime(about: OverTime['about'], options?: QueryOptions): Promise<readonly Interval[]> {
     return answered(await this.readModel.statistics('overTime', about, options)).items;
   }
 

@@ -184,7 +184,7 @@ test('a snapshot adds no events, makes the present backlog right, and marks the 
   ]);
 });
 
-test('a wrong question is refused with its cause', async () => {
+test('a wrong query is refused with its cause', async () => {
   const history = await historyWith();
   for (const [about, problem] of [
     [{ from: 'yesterday' }, "'from' is not a valid date"],

@@ -1,7 +1,7 @@
 /** A history of an old release is upgraded when its writer opens it. */
 import { expect, onTestFinished, test } from 'vitest';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
-import { PartitionQuestions } from '../queries/partition-queries.ts';
+import { PartitionQueries } from '../queries/partition-queries.ts';
 import { ReadModelWriter } from '../read-model-writer.ts';
 import { prepareSchema } from '../schema.ts';
 import { change, type Database, query } from '../statements.ts';
@@ -31,8 +31,8 @@ test.each([
     "job (key, instance, definition, type, state) VALUES (3, 2, 1, 'work', 0)",
   ];
   await database.transaction(inOrder(...rows.map((row) => change(`INSERT INTO ${row}`))));
-  const questions = new PartitionQuestions({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
-  const ask = async () => (await database.read(questions.ask({ kind: 'search', collection: 'jobs', search: {} }, undefined))).answer;
+  const queries = new PartitionQueries({ number: 1, partitionId: 1, deploymentPartition: 1 }, database.dialect);
+  const ask = async () => (await database.read(queries.ask({ kind: 'search', collection: 'jobs', search: {} }, undefined))).answer;
   expect(await ask()).toMatchObject({ kind: 'unavailable' });
   await ReadModelWriter.open(database, 1);
   expect(await ask()).toMatchObject({ items: [{ item: { type: 'work' } }] });

@@ -19,7 +19,7 @@ const ANSWER_MS = 15_000;
 const EMPTY_PAUSE_MS = 250;
 /** Longest wait for the last extensions when the proxy stops, ms. */
 const CLOSE_MS_MAX = 1_000;
-/** Longest wait of a question for jobs that are being given back, ms. */
+/** Longest wait of a query for jobs that are being given back, ms. */
 const RETURNS_MS_MAX = 500;
 const REFUSALS: readonly Status[] = [status.INVALID_ARGUMENT, status.PERMISSION_DENIED, status.UNAUTHENTICATED];
 
@@ -58,7 +58,7 @@ export class ForeignPolls implements ClusterJobs {
 }
 
 /**
- * A question is answered by a poll that does not wait. The long poll stays open meanwhile, because a job may be on its way in it.
+ * A query is answered by a poll that does not wait. The long poll stays open meanwhile, because a job may be on its way in it.
  * The answer would miss that job, so a long poll begins only for a worker that waits.
  */
 class PollOffer implements Offer {
@@ -66,8 +66,8 @@ class PollOffer implements Offer {
   readonly #listener: OfferListener;
   readonly #parts: PollParts;
   #credits = 0;
-  /** The latest question, until it is answered. */
-  #question = 0;
+  /** The latest query, until it is answered. */
+  #query = 0;
   #cancelShort: Cancel | undefined;
   /** Also cancels the pause after it. */
   #cancelLong: Cancel | undefined;
@@ -80,9 +80,9 @@ class PollOffer implements Offer {
     this.#parts = parts;
   }
 
-  grant(credits: number, question: number): void {
+  grant(credits: number, query: number): void {
     this.#credits += credits;
-    this.#question = Math.max(this.#question, question);
+    this.#query = Math.max(this.#query, query);
     this.#poll();
   }
 
@@ -99,7 +99,7 @@ class PollOffer implements Offer {
 
   #poll(): void {
     if (this.#isEnded || this.#credits === 0 || this.#cancelShort !== undefined) return;
-    if (this.#question > 0) return this.#askAfterReturns(this.#question);
+    if (this.#query > 0) return this.#askAfterReturns(this.#query);
     if (!this.#isWaiting) return;
     const goOn = (): void => {
       this.#cancelLong = undefined;
@@ -111,27 +111,27 @@ class PollOffer implements Offer {
     });
   }
 
-  #askAfterReturns(question: number): void {
+  #askAfterReturns(query: number): void {
     const { leases, timers } = this.#parts;
     const returns = leases.returnsOf(this.#selection.type);
-    if (returns.length === 0) return this.#ask(question);
+    if (returns.length === 0) return this.#ask(query);
     const ask = (): void => {
       if (this.#isEnded || this.#cancelShort !== cancel) return;
       cancel();
       this.#cancelShort = undefined;
-      if (this.#credits > 0) this.#ask(question);
+      if (this.#credits > 0) this.#ask(query);
     };
     const cancel = timers.schedule(RETURNS_MS_MAX, ask);
     this.#cancelShort = cancel;
     void Promise.all(returns).then(ask);
   }
 
-  #ask(question: number): void {
+  #ask(query: number): void {
     const wanted = this.#credits;
     this.#cancelShort = this.#activate(-1, (jobs) => {
       this.#cancelShort = undefined;
-      if (jobs < wanted && this.#question === question) this.#question = 0;
-      if (jobs < wanted && this.#credits > 0) this.#listener.answered(question);
+      if (jobs < wanted && this.#query === query) this.#query = 0;
+      if (jobs < wanted && this.#credits > 0) this.#listener.answered(query);
       this.#poll();
     });
   }

@@ -20,16 +20,16 @@ export interface RelayedJob {
 export interface OfferListener {
   /** Each job has used a credit. */
   jobs(jobs: readonly RelayedJob[]): void;
-  /** All jobs that waited at the time of this question have come, and credits are left. */
-  answered(question: number): void;
+  /** All jobs that waited at the time of this query have come, and credits are left. */
+  answered(query: number): void;
   /** The offer has ended. With a refusal, another one would end the same way. */
   ended(refusal: Refusal | undefined): void;
 }
 
 /** The right of a cluster to send jobs of one selection. */
 export interface Offer {
-  /** Adds credits, perhaps none. `question`: above 0, and rising, if an answer is wanted. */
-  grant(credits: number, question: number): void;
+  /** Adds credits, perhaps none. `query`: above 0, and rising, if an answer is wanted. */
+  grant(credits: number, query: number): void;
   /** Says whether a worker waits for jobs that do not exist yet. That is assumed until the first call. */
   setWaiting?(isWaiting: boolean): void;
   withdraw(): void;

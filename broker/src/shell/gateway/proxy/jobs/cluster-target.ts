@@ -30,7 +30,7 @@ export interface DemandParts {
 
 export interface TargetHost extends DemandParts {
   readonly selection: JobSelection;
-  nextQuestion(): number;
+  nextQuery(): number;
   changed(): void;
   ended(target: ClusterTarget): void;
 }
@@ -42,16 +42,16 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
   readonly #backoff: Backoff;
   #subscription: SourceSubscription<RelayedJob> | undefined;
   #offer: Offer | undefined;
-  #unsent = { credits: 0, question: 0 };
-  /** Those that are still open. A cluster does not answer when it has used up the `credits` that it had at the question. */
-  #questions: { readonly number: number; credits: number; readonly resolve: ((found: boolean) => void) | undefined }[] = [];
-  /** The last response, or the first question after it. */
+  #unsent = { credits: 0, query: 0 };
+  /** Those that are still open. A cluster does not answer when it has used up the `credits` that it had at the query. */
+  #queries: { readonly number: number; credits: number; readonly resolve: ((found: boolean) => void) | undefined }[] = [];
+  /** The last response, or the first query after it. */
   #silentSinceMs = 0;
   #responseMs = 0;
   #hasDelivered = false;
   #cancelPause: Cancel | undefined;
   openCredits = 0;
-  /** The last question of this offer that was answered. 0: none. */
+  /** The last query of this offer that was answered. 0: none. */
   lastAnswer = 0;
   refusal: Refusal | undefined;
 
@@ -67,7 +67,7 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
 
   /** How long the cluster has owed a response, ms. */
   get silentMs(): number {
-    return this.#questions.length === 0 ? 0 : this.#host.clock.monotonicMs() - this.#silentSinceMs;
+    return this.#queries.length === 0 ? 0 : this.#host.clock.monotonicMs() - this.#silentSinceMs;
   }
 
   get timeoutMs(): number {
@@ -79,11 +79,11 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
   }
 
   get isAwaited(): boolean {
-    return this.#questions.length > 0 && this.silentMs <= UNANSWERED_MS_MAX;
+    return this.#queries.length > 0 && this.silentMs <= UNANSWERED_MS_MAX;
   }
 
   get mayHaveJobs(): boolean {
-    return this.#hasDelivered || this.#questions.length > 0;
+    return this.#hasDelivered || this.#queries.length > 0;
   }
 
   openDemand(subscription: SourceSubscription<RelayedJob>): JobDemand {
@@ -106,14 +106,14 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
     return new Promise((resolve) => this.#ask(resolve));
   }
 
-  /** Sends new credits with their question, so that a foreign cluster is polled once. Asks unless a question above `after` has been asked. */
+  /** Sends new credits with their query, so that a foreign cluster is polled once. Asks unless a query above `after` has been asked. */
   flush(after: number): void {
-    if (this.openCredits > 0 && Math.max(this.lastAnswer, this.#questions.at(-1)?.number ?? 0) <= after && this.isUsable) this.#ask();
-    const { credits, question } = this.#unsent;
-    if (credits === 0 && question === 0) return;
-    this.#unsent = { credits: 0, question: 0 };
+    if (this.openCredits > 0 && Math.max(this.lastAnswer, this.#queries.at(-1)?.number ?? 0) <= after && this.isUsable) this.#ask();
+    const { credits, query } = this.#unsent;
+    if (credits === 0 && query === 0) return;
+    this.#unsent = { credits: 0, query: 0 };
     this.#offer ??= this.cluster.open(this.#host.selection, this);
-    this.#offer.grant(credits, question);
+    this.#offer.grant(credits, query);
   }
 
   setWaiting(isWaiting: boolean): void {
@@ -123,7 +123,7 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
   close(): Promise<void> {
     this.#offer?.withdraw();
     this.#offer = undefined;
-    for (const { resolve } of this.#questions.splice(0)) resolve?.(false);
+    for (const { resolve } of this.#queries.splice(0)) resolve?.(false);
     this.#hasDelivered = false;
     this.openCredits = 0;
     this.lastAnswer = 0;
@@ -139,13 +139,13 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
   jobs(jobs: readonly RelayedJob[]): void {
     this.openCredits -= jobs.length;
     this.#hasDelivered = true;
-    for (const question of this.#questions) question.credits -= jobs.length;
+    for (const query of this.#queries) query.credits -= jobs.length;
     this.#responded();
     this.#subscription?.deliver(jobs, false);
   }
 
-  answered(question: number): void {
-    this.lastAnswer = Math.max(this.lastAnswer, question);
+  answered(query: number): void {
+    this.lastAnswer = Math.max(this.lastAnswer, query);
     this.#responded();
     this.#host.changed();
   }
@@ -159,18 +159,18 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
   }
 
   #ask(resolve?: (found: boolean) => void): void {
-    if (this.#questions.length === 0) this.#silentSinceMs = this.#host.clock.monotonicMs();
-    this.#unsent.question = this.#host.nextQuestion();
-    this.#questions.push({ number: this.#unsent.question, credits: this.openCredits, resolve });
+    if (this.#queries.length === 0) this.#silentSinceMs = this.#host.clock.monotonicMs();
+    this.#unsent.query = this.#host.nextQuery();
+    this.#queries.push({ number: this.#unsent.query, credits: this.openCredits, resolve });
   }
 
   #responded(): void {
     this.refusal = undefined;
     this.#backoff.reset();
-    if (this.#questions.length === 0) return;
+    if (this.#queries.length === 0) return;
     this.#responseMs = (this.#responseMs + Math.min(this.silentMs, ANSWER_TIMEOUT_MS_MAX)) / 2;
     this.#silentSinceMs = this.#host.clock.monotonicMs();
-    this.#questions = this.#questions.filter(({ number, credits, resolve }) => {
+    this.#queries = this.#queries.filter(({ number, credits, resolve }) => {
       if (number > this.lastAnswer && credits > 0) return true;
       resolve?.(this.#hasDelivered);
       return false;

@@ -47,8 +47,8 @@ export class DemandKind {
   /** Looks whether a call of `firstDelivery` can end. */
   readonly #probes = new Set<(nowMs: number) => void>();
   #credits = 0;
-  #questions = 0;
-  /** Answers up to this question are too old for the latest probe. */
+  #queries = 0;
+  /** Answers up to this query are too old for the latest probe. */
   #outdated = 0;
 
   /** `beforeProbe` is called before the clusters are asked whether they have any job. */
@@ -63,7 +63,7 @@ export class DemandKind {
     this.#host = {
       ...parts,
       selection,
-      nextQuestion: () => ++this.#questions,
+      nextQuery: () => ++this.#queries,
       changed: () => this.#member.wake(),
       ended: (target) => this.#member.lanes.find(({ source }) => source === target)?.reset(),
     };
@@ -143,7 +143,7 @@ export class DemandKind {
     if (waiter.credits === 0) return Promise.resolve(false);
     const { deliveries } = waiter;
     if (deliveries === 0) this.#beforeProbe();
-    const after = deliveries === 0 ? this.#questions : 0;
+    const after = deliveries === 0 ? this.#queries : 0;
     const startedMs = this.#host.clock.monotonicMs();
     this.#outdated = Math.max(this.#outdated, after);
     this.#member.wake();

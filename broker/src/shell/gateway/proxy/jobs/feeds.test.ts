@@ -32,7 +32,7 @@ test('the credits of one round of the event loop leave in one message', async ()
   expect(sent.map(({ grants }) => grants.map(({ credits }) => credits))).toEqual([[1, 2, 3]]);
 });
 
-test("an offer is withdrawn before another caller's question leaves, even if that caller had credits to send", async () => {
+test("an offer is withdrawn before another caller's query leaves, even if that caller had credits to send", async () => {
   const { sent, offerOf } = openFeeds();
   const [asking, holding] = [offerOf('ann'), offerOf('bob')];
   asking.grant(1, 0);

@@ -97,9 +97,9 @@ class Feed {
     this.#listeners.set(offer, listener);
     this.#cancelIdle?.();
     return {
-      grant: (credits, question) => {
+      grant: (credits, query) => {
         const { isTokenOptional = false, lostLeasesMax, servesEdition } = selection;
-        this.#soon().grants.push({ offer, selection: unsent, credits, question, isTokenOptional, lostLeasesMax, servesEdition });
+        this.#soon().grants.push({ offer, selection: unsent, credits, question: query, isTokenOptional, lostLeasesMax, servesEdition });
         unsent = undefined;
       },
       withdraw: () => {
@@ -165,9 +165,10 @@ class Feed {
 
   #receive({ jobs, answers, isClosing }: FeedResponse): void {
     if (jobs.length > 0) this.#deliver(jobs);
-    for (const { offer, question, code, problem } of answers) {
+    // The contract calls the number of a query `question`.
+    for (const { offer, question: query, code, problem } of answers) {
       const listener = this.#listeners.get(offer);
-      if (code === status.OK) listener?.answered(question);
+      if (code === status.OK) listener?.answered(query);
       else if (this.#forget(offer)) listener?.ended(this.#refusal(code as Status, problem));
     }
     if (isClosing) this.#endOffers(undefined);

@@ -3,8 +3,8 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnswerSource, Gathered } from '../../../downstream/read-model/answer-source.ts';
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
 import { isObject, type Test, testsOf } from '../../../downstream/read-model/queries/conditions.ts';
-import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
-import type { Freshness, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Query } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { Freshness, QueryOptions, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import {
   absentClusters,
   byOperation,
@@ -19,7 +19,7 @@ import {
 } from './batch-parts.ts';
 import type { ClusterAnswers } from './cluster-answers.ts';
 import { clusterOfKey } from './coverage.ts';
-import { itemsOf, NO_KEY, questionWith, withKeys } from './translated-keys.ts';
+import { itemsOf, NO_KEY, queryWith, withKeys } from './translated-keys.ts';
 
 const KEY_FIELDS: readonly string[] = ['batchOperationKey', 'batchOperationId'];
 
@@ -33,14 +33,14 @@ export class BatchAnswers implements AnswerSource {
     this.parts = new MergedReadModel(source);
   }
 
-  async ask(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
-    const collection = 'collection' in question ? question.collection : undefined;
-    if (collection === 'batchOperations') return await this.#operations(question, options);
-    const found = await this.#withKeysOfParts(question, options);
-    if (collection !== 'batchOperationItems' || isProblem<QuestionProblem>(found)) return found;
-    const items = found.answers.flatMap((answer) => itemsOf(question.kind, answer)) as { batchOperationKey: string }[];
+  async ask(query: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
+    const collection = 'collection' in query ? query.collection : undefined;
+    if (collection === 'batchOperations') return await this.#operations(query, options);
+    const found = await this.#withKeysOfParts(query, options);
+    if (collection !== 'batchOperationItems' || isProblem<QueryProblem>(found)) return found;
+    const items = found.answers.flatMap((answer) => itemsOf(query.kind, answer)) as { batchOperationKey: string }[];
     const known = await findParts(this.parts, filtersOf(items.map((item) => item.batchOperationKey)), options);
-    if (isProblem<QuestionProblem>(known)) return known;
+    if (isProblem<QueryProblem>(known)) return known;
     const operationKeys = new Map(known.parts.map((part) => [part.batchOperationKey, operationKeyOf(part)]));
     for (const item of items) item.batchOperationKey = operationKeys.get(item.batchOperationKey) ?? item.batchOperationKey;
     return found;
@@ -54,39 +54,39 @@ export class BatchAnswers implements AnswerSource {
     return this.#source.onChange(listener);
   }
 
-  /** Asks each cluster about its own parts of the operations that a question names. */
-  async #withKeysOfParts(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
-    const translated = (translate: (key: string) => string): Question =>
-      questionWith(question, (name, condition) => (KEY_FIELDS.includes(name) ? withKeys(condition, translate) : condition));
+  /** Asks each cluster about its own parts of the operations that a query names. */
+  async #withKeysOfParts(query: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
+    const translated = (translate: (key: string) => string): Query =>
+      queryWith(query, (name, condition) => (KEY_FIELDS.includes(name) ? withKeys(condition, translate) : condition));
     const keys: string[] = [];
     translated((key) => (keys[keys.length] = key));
-    if (keys.length === 0) return await this.#source.ask(question, options);
+    if (keys.length === 0) return await this.#source.ask(query, options);
     const found = await findParts(this.parts, filtersOf(keys), options);
-    if (isProblem<QuestionProblem>(found)) return found;
+    if (isProblem<QueryProblem>(found)) return found;
     const operations = byOperation(found.parts);
     const keyIn = (clusterId: number, key: string): string | undefined =>
       clusterOfKey(key) === clusterId
         ? key
         : operations.get(key)?.find((part) => clusterOfKey(part.batchOperationKey) === clusterId)?.batchOperationKey;
     // This statistic reads only the counter of the key, which another operation may have in a cluster without a part.
-    const only = question.kind === 'statistics' && question.name === 'retries' ? keys[0] : undefined;
+    const only = query.kind === 'statistics' && query.name === 'retries' ? keys[0] : undefined;
     const absent = only === undefined ? [] : absentClusters(only, operations.get(only) ?? [], found.unavailable);
-    return await this.#source.ask(question, options, (clusterId) =>
+    return await this.#source.ask(query, options, (clusterId) =>
       only !== undefined && keyIn(clusterId, only) === undefined && !absent.includes(clusterId)
         ? undefined
         : translated((key) => keyIn(clusterId, key) ?? NO_KEY),
     );
   }
 
-  async #operations(given: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
-    const question = given.kind === 'search' ? await this.#ofFirstParts(given, options) : given;
-    if (isProblem<QuestionProblem>(question)) return question;
-    const found = await this.#source.ask(question, options);
-    if (isProblem<QuestionProblem>(found)) return found;
-    const items = found.answers.flatMap((answer) => itemsOf(question.kind, answer)) as Part[];
+  async #operations(given: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
+    const query = given.kind === 'search' ? await this.#ofFirstParts(given, options) : given;
+    if (isProblem<QueryProblem>(query)) return query;
+    const found = await this.#source.ask(query, options);
+    if (isProblem<QueryProblem>(found)) return found;
+    const items = found.answers.flatMap((answer) => itemsOf(query.kind, answer)) as Part[];
     const spread = items.filter((item) => clustersOf(item).length > 0 && operationKeyOf(item) === item.batchOperationKey);
     const known = await findParts(this.parts, filtersOf(spread.map(operationKeyOf)), options);
-    if (isProblem<QuestionProblem>(known)) return known;
+    if (isProblem<QueryProblem>(known)) return known;
     const operations = byOperation(known.parts);
     const missing = new Map(found.freshness.missingClusters?.map((one) => [one.clusterId, one]));
     for (const item of spread) {
@@ -104,21 +104,21 @@ export class BatchAnswers implements AnswerSource {
   }
 
   /** Returns a search that finds each operation once, by its first part. */
-  async #ofFirstParts(question: Extract<Question, { kind: 'search' }>, options: QuestionOptions): Promise<Question | QuestionProblem> {
-    const { filter = {} } = question.search;
-    if (!isObject(filter)) return question;
+  async #ofFirstParts(query: Extract<Query, { kind: 'search' }>, options: QueryOptions): Promise<Query | QueryProblem> {
+    const { filter = {} } = query.search;
+    if (!isObject(filter)) return query;
     const differing = /"state"|"endDate"/.test(JSON.stringify(filter)) ? await this.#differingStates(options) : new Map<string, string>();
-    if (isProblem<QuestionProblem>(differing)) return differing;
+    if (isProblem<QueryProblem>(differing)) return differing;
     const whole = { $and: [differing.size === 0 ? filter : withWholeStates(filter, differing), shownParts(this.#source.askableIds())] };
-    return { ...question, search: { ...question.search, filter: whole } } as Question;
+    return { ...query, search: { ...query.search, filter: whole } } as Query;
   }
 
   /** Returns the states of the operations whose first part has another one. All parts of any other have the same. */
-  async #differingStates(options: QuestionOptions): Promise<ReadonlyMap<string, string> | QuestionProblem> {
+  async #differingStates(options: QueryOptions): Promise<ReadonlyMap<string, string> | QueryProblem> {
     const open = await findParts(this.parts, [{ state: { $neq: 'COMPLETED' }, partOf: { $exists: true } }], options);
-    if (isProblem<QuestionProblem>(open)) return open;
+    if (isProblem<QueryProblem>(open)) return open;
     const found = await findParts(this.parts, filtersOf(open.parts.map(operationKeyOf)), options);
-    if (isProblem<QuestionProblem>(found)) return found;
+    if (isProblem<QueryProblem>(found)) return found;
     const differing = new Map<string, string>();
     for (const [key, parts] of byOperation(found.parts)) {
       const { state } = totalsOf(parts, false);

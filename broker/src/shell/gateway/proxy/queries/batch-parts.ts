@@ -6,17 +6,17 @@ import { partitionNumber, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { BatchOperationState } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Filter, QueryOptions, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import type { BatchPlan } from '../../service/context/batch-types.ts';
 import { clusterOfKey } from './coverage.ts';
 
 export type Part = Item<'batchOperations'>;
 
-/** Most parts that one question reads. */
+/** Most parts that one query reads. */
 const PARTS_MAX = 160_000;
 /** Keys in one filter. */
-const KEYS_PER_QUESTION = 5_000;
+const KEYS_PER_QUERY = 5_000;
 /** The filter `partOf` reads so many digits at the beginning of a plan. */
 const KEY_DIGITS = 19;
 /** An operation has the first of these states that one of its parts has. */
@@ -62,17 +62,17 @@ export interface FoundParts {
 export async function findParts(
   parts: ReadModel,
   filters: readonly Filter<'batchOperations'>[],
-  options: QuestionOptions,
-): Promise<FoundParts | QuestionProblem> {
+  options: QueryOptions,
+): Promise<FoundParts | QueryProblem> {
   const found: Part[] = [];
   const unavailable = new Set<number>();
-  const onMissing: QuestionOptions['onMissing'] = (missing) => {
+  const onMissing: QueryOptions['onMissing'] = (missing) => {
     for (const { clusterId, cause } of missing) if (cause === 'unavailable') unavailable.add(clusterId);
   };
   for (const filter of filters) {
     const asked = { ...options, partitions: undefined, isPartial: true, onMissing };
     const some = await allItems(parts, 'batchOperations', { filter }, PARTS_MAX, asked);
-    if (isProblem<QuestionProblem>(some)) return some;
+    if (isProblem<QueryProblem>(some)) return some;
     for (const part of some) found.push(part);
   }
   return { parts: found, unavailable: [...unavailable] };
@@ -81,8 +81,8 @@ export async function findParts(
 /** Returns the filters for the parts with these keys, and for all further parts of the operations with these keys. */
 export function filtersOf(keys: readonly string[]): readonly Filter<'batchOperations'>[] {
   const distinct = [...new Set(keys)];
-  return Array.from({ length: Math.ceil(distinct.length / KEYS_PER_QUESTION) }, (_, index) => {
-    const $in = distinct.slice(index * KEYS_PER_QUESTION, (index + 1) * KEYS_PER_QUESTION);
+  return Array.from({ length: Math.ceil(distinct.length / KEYS_PER_QUERY) }, (_, index) => {
+    const $in = distinct.slice(index * KEYS_PER_QUERY, (index + 1) * KEYS_PER_QUERY);
     return { $or: [{ batchOperationKey: { $in } }, { partOf: { $in: $in.map(padded) } }] };
   });
 }

@@ -1,4 +1,4 @@
-/** Which clusters a question reaches, what it says of the others, and what a cluster does with a question that is not valid. */
+/** Which clusters a query reaches, what it says of the others, and what a cluster does with a query that is not valid. */
 
 import { expect, test } from 'vitest';
 import { partitionNumber, wireKey } from '../../../../core/protocol/key.ts';
@@ -6,7 +6,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { AskRequest } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { AnswerSource } from '../../../downstream/read-model/answer-source.ts';
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
-import type { QuestionOptions } from '../../../downstream/read-model/queries.ts';
+import type { QueryOptions } from '../../../downstream/read-model/queries.ts';
 import type { StreamListener } from '../../fleet/channel.ts';
 import { definitionKeysOf } from '../../fleet/definition-keys.ts';
 import { Caller } from '../../service/authorization/caller.ts';
@@ -114,8 +114,8 @@ test('keys choose a cluster only if all must be of that one', async () => {
 
 /** Resolves with the problem, or with the options that reach the partitions. */
 async function askCluster(sent: unknown, operation = 'search', caller?: Caller): Promise<object> {
-  let asked: QuestionOptions | undefined;
-  const ask: AnswerSource['ask'] = (_question, options) => {
+  let asked: QueryOptions | undefined;
+  const ask: AnswerSource['ask'] = (_query, options) => {
     asked = options;
     return Promise.resolve({ answers: [], freshness: FRESH });
   };
@@ -125,27 +125,27 @@ async function askCluster(sent: unknown, operation = 'search', caller?: Caller):
   return asked ?? answer;
 }
 
-const question = { kind: 'get', collection: 'jobs', key: '1' };
+const query = { kind: 'get', collection: 'jobs', key: '1' };
 
 test.each([
   ['{', 'not a JSON object'],
-  [{ question: { kind: 'count' } }, 'knows no kind of question "count"'],
-  [{ question: { ...question, collection: 'constructor' } }, 'knows no collection'],
-  [{ question: { ...question, key: 1 } }, "'key' is not a string"],
+  [{ question: { kind: 'count' } }, 'knows no kind of query "count"'],
+  [{ question: { ...query, collection: 'constructor' } }, 'knows no collection'],
+  [{ question: { ...query, key: 1 } }, "'key' is not a string"],
   [{ question: { kind: 'statistics', name: 'toString', about: {} } }, 'knows no statistic'],
   [{ question: { kind: 'items', collection: 'jobs', keys: ['1'] } }, "'keys' is not a list"],
   [{ question: { kind: 'search', collection: 'jobs', search: { sort: [null] } } }, "wrong 'sort'"],
   [{ question: { kind: 'search', collection: 'jobs', search: { filter: { type: { $like: 'x'.repeat(10_001) } } } } }, 'use at most'],
-  [{ question, visible: [{ tenantIds: 'a' }] }, "'visible' is not a list"],
-])('a cluster refuses the question %#', async (sent, problem) => {
+  [{ question: query, visible: [{ tenantIds: 'a' }] }, "'visible' is not a list"],
+])('a cluster refuses the query %#', async (sent, problem) => {
   expect(await askCluster(sent)).toEqual({ kind: 'invalid', problem: expect.stringContaining(problem) });
 });
 
 test('a cluster shows what both its rules and the proxy allow, for the operation that asks', async () => {
   const bob = new Caller('bob', [], [{ who: ['bob'], may: ['read'], processes: ['order', 'refund'] }]);
-  expect(await askCluster({ question, visible: [{ processIds: ['order', 'payroll'] }] }, 'search', bob)).toMatchObject({
+  expect(await askCluster({ question: query, visible: [{ processIds: ['order', 'payroll'] }] }, 'search', bob)).toMatchObject({
     visible: [{ processIds: ['order'] }],
   });
-  expect(await askCluster({ question }, 'createBatchOperation', bob)).toMatchObject({ kind: 'denied' });
-  expect(await askCluster({ question }, 'topology', bob)).toMatchObject({ kind: 'invalid' });
+  expect(await askCluster({ question: query }, 'createBatchOperation', bob)).toMatchObject({ kind: 'denied' });
+  expect(await askCluster({ question: query }, 'topology', bob)).toMatchObject({ kind: 'invalid' });
 });

@@ -4,10 +4,10 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { type AskRequest, QueriesService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { type AnswerSource, type Gathered, isAboutDeployed } from '../../../downstream/read-model/answer-source.ts';
-import type { SentQuestion } from '../../../downstream/read-model/queries/checked-query.ts';
+import type { SentQuery } from '../../../downstream/read-model/queries/checked-query.ts';
 import { orderOf, readCursor } from '../../../downstream/read-model/queries/order.ts';
-import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
-import type { Freshness, MissingCluster, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/queries.ts';
+import type { Query } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { Freshness, MissingCluster, QueryOptions, QueryProblem } from '../../../downstream/read-model/queries.ts';
 import { fromJson } from '../../../downstream/read-model/remote-queries.ts';
 import { Caller } from '../../service/authorization/caller.ts';
 import type { Refusal } from '../../service/requests/refusal.ts';
@@ -16,18 +16,18 @@ import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { type ChangeNotices, oldestOf } from './change-notices.ts';
 import { clusterOfPartition, lookUpAll, missingNow, naming, onlyClusterOf, uncovered } from './coverage.ts';
 import { callForJson } from './pieces.ts';
-import { patternProblem, questionFor, translateAnswers } from './translated-keys.ts';
+import { patternProblem, queryFor, translateAnswers } from './translated-keys.ts';
 
-/** Longest wait for a position if the question names none, and for the answer after that, ms. */
+/** Longest wait for a position if the query names none, and for the answer after that, ms. */
 const WAIT_MS_DEFAULT = 10_000;
 const ANSWER_MS_MAX = 15_000;
 
 /** `clusterIds`: those in the list of the cluster that has answered. Earlier releases do not tell. */
 type ClusterAnswer = Gathered & { readonly clusterIds?: readonly number[] | undefined };
-type Sent = { readonly refusal: QuestionProblem } | (Omit<ClusterAnswer, 'answers'> & { readonly answers: readonly unknown[] });
+type Sent = { readonly refusal: QueryProblem } | (Omit<ClusterAnswer, 'answers'> & { readonly answers: readonly unknown[] });
 
-/** Says what each cluster is asked in place of a question. Undefined: it is not asked. */
-export type QuestionOfCluster = (clusterId: number) => Question | undefined;
+/** Says what each cluster is asked in place of a query. Undefined: it is not asked. */
+export type QueryOfCluster = (clusterId: number) => Query | undefined;
 
 export class ClusterAnswers implements AnswerSource {
   readonly #clusters: Clusters;
@@ -38,12 +38,12 @@ export class ClusterAnswers implements AnswerSource {
     this.#notices = notices;
   }
 
-  async ask(question: Question, options: QuestionOptions, of: QuestionOfCluster = () => question): Promise<Gathered | QuestionProblem> {
-    const problem = patternProblem(question);
+  async ask(query: Query, options: QueryOptions, of: QueryOfCluster = () => query): Promise<Gathered | QueryProblem> {
+    const problem = patternProblem(query);
     if (problem !== undefined) return problem;
-    if (isAboutDeployed(question)) return await this.#askAny(question, options);
+    if (isAboutDeployed(query)) return await this.#askAny(query, options);
     if (this.#clusters.all.length === 0) return { kind: 'unavailable', problem: this.#clusters.noneAvailable().problem };
-    const only = onlyClusterOf(question);
+    const only = onlyClusterOf(query);
     const named = options.partitions?.map(clusterOfPartition) ?? (only === undefined ? undefined : [only]);
     const awaited = options.after?.map(({ partitionId }) => clusterOfPartition(partitionId)) ?? [];
     const doubt = await lookUpAll(this.#clusters, named ?? awaited);
@@ -79,27 +79,26 @@ export class ClusterAnswers implements AnswerSource {
   }
 
   /** An instance may have moved to a cluster that was added a moment ago. So all are asked again if an answer names an unknown one. */
-  async #askAll(of: QuestionOfCluster, options: QuestionOptions): Promise<Replies<ProxiedCluster, ClusterAnswer, QuestionProblem>> {
+  async #askAll(of: QueryOfCluster, options: QueryOptions): Promise<Replies<ProxiedCluster, ClusterAnswer, QueryProblem>> {
     const needed = (): readonly ProxiedCluster[] => this.#clusters.all.filter(({ id }) => of(id) !== undefined);
-    const ask = (cluster: ProxiedCluster): Promise<ClusterAnswer | QuestionProblem> =>
-      this.#askOne(cluster, of(cluster.id) as Question, options);
+    const ask = (cluster: ProxiedCluster): Promise<ClusterAnswer | QueryProblem> => this.#askOne(cluster, of(cluster.id) as Query, options);
     const asked = needed();
-    const replies = await scatter<ProxiedCluster, ClusterAnswer, QuestionProblem>(asked, ask);
+    const replies = await scatter<ProxiedCluster, ClusterAnswer, QueryProblem>(asked, ask);
     const listed = answersOf(replies).flatMap(({ clusterIds = [] }) => clusterIds.filter((id) => of(id) !== undefined));
     await lookUpAll(this.#clusters, listed);
     const isWhole = needed().every(({ id }) => asked.some((cluster) => cluster.id === id));
-    return isWhole ? replies : await scatter<ProxiedCluster, ClusterAnswer, QuestionProblem>(needed(), ask);
+    return isWhole ? replies : await scatter<ProxiedCluster, ClusterAnswer, QueryProblem>(needed(), ask);
   }
 
   /** The home has each deployment first, and the others stand in for it. A cursor is valid only where it was made. */
-  async #askAny(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
+  async #askAny(query: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
     const home = this.#clusters.home();
-    const pinned = clusterOfCursor(question);
+    const pinned = clusterOfCursor(query);
     const covered = this.#clusters.all.filter((cluster) => uncovered(cluster) === undefined && (pinned ?? cluster.id) === cluster.id);
-    let problem: QuestionProblem | undefined;
+    let problem: QueryProblem | undefined;
     for (const cluster of covered.toSorted((left, right) => Number(right === home) - Number(left === home))) {
-      const result = await this.#askOne(cluster, question, options);
-      if (!isProblem<QuestionProblem>(result) || result.kind !== 'unavailable') return result;
+      const result = await this.#askOne(cluster, query, options);
+      if (!isProblem<QueryProblem>(result) || result.kind !== 'unavailable') return result;
       problem ??= result;
     }
     if (problem !== undefined) return problem;
@@ -108,7 +107,7 @@ export class ClusterAnswers implements AnswerSource {
       : { kind: 'invalid', problem: `the cursor is of cluster ${pinned}, which queries do not cover: begin with the first page` };
   }
 
-  async #askOne(cluster: ProxiedCluster, given: Question, options: QuestionOptions): Promise<ClusterAnswer | QuestionProblem> {
+  async #askOne(cluster: ProxiedCluster, given: Query, options: QueryOptions): Promise<ClusterAnswer | QueryProblem> {
     const absent = missingNow(cluster);
     if (absent !== undefined) return { kind: 'unavailable', problem: absent.reason, isLasting: absent.cause !== 'unavailable' };
     return await askCluster(cluster, given, options);
@@ -118,13 +117,13 @@ export class ClusterAnswers implements AnswerSource {
 /** Asks one cluster, and translates the definition keys in both directions. */
 export async function askCluster(
   cluster: Pick<ProxiedCluster, 'id' | 'channel' | 'definitionKeys'>,
-  given: Question,
-  options: QuestionOptions,
-): Promise<ClusterAnswer | QuestionProblem> {
+  given: Query,
+  options: QueryOptions,
+): Promise<ClusterAnswer | QueryProblem> {
   const { visible, signal, asker, timeoutMs = WAIT_MS_DEFAULT } = options;
   const isHere = (partition: number): boolean => clusterOfPartition(partition) === cluster.id;
-  const question = questionFor(given, cluster);
-  const sent: SentQuestion = { question, visible, partitions: options.partitions?.filter(isHere) };
+  const query = queryFor(given, cluster);
+  const sent: SentQuery = { question: query, visible, partitions: options.partitions?.filter(isHere) };
   const after = options.after?.filter(({ partitionId }) => isHere(partitionId)) ?? [];
   const request = { json: JSON.stringify(sent), operation: asker?.operation ?? 'search', after, timeoutMs };
   const caller = asker?.caller instanceof Caller ? asker.caller : undefined;
@@ -134,23 +133,23 @@ export async function askCluster(
   if ('refusal' in reply)
     return reply.refusal.kind === 'invalid' ? reply.refusal : { ...reply.refusal, problem: naming(cluster, reply.refusal.problem) };
   const answers = reply.answers.map(fromJson);
-  translateAnswers(question.kind, answers, cluster);
+  translateAnswers(query.kind, answers, cluster);
   return { answers, freshness: reply.freshness, clusterIds: reply.clusterIds };
 }
 
-function clusterOfCursor(question: Question): number | undefined {
-  if (question.kind !== 'search') return undefined;
-  const cursor = question.search.page?.after ?? question.search.page?.before;
-  const order = orderOf(question.collection, question.search.sort);
+function clusterOfCursor(query: Query): number | undefined {
+  if (query.kind !== 'search') return undefined;
+  const cursor = query.search.page?.after ?? query.search.page?.before;
+  const order = orderOf(query.collection, query.search.sort);
   const place = cursor === undefined || isProblem(order) ? undefined : readCursor(order, cursor);
   return place === undefined || isProblem(place) ? undefined : clusterOfPartition(place.partition);
 }
 
-function problemOfCall(cluster: Pick<ProxiedCluster, 'id'>, { code, problem }: Refusal): QuestionProblem {
+function problemOfCall(cluster: Pick<ProxiedCluster, 'id'>, { code, problem }: Refusal): QueryProblem {
   const isDenied = code === status.PERMISSION_DENIED || code === status.UNAUTHENTICATED;
   return { kind: isDenied ? 'denied' : code === status.INVALID_ARGUMENT ? 'invalid' : 'unavailable', problem: naming(cluster, problem) };
 }
 
-function withCure(missed: QuestionProblem): QuestionProblem {
+function withCure(missed: QueryProblem): QueryProblem {
   return { ...missed, problem: `${missed.problem}. For an answer without it, send the header 'millrace-partial: true'` };
 }

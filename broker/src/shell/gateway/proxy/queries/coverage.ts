@@ -1,4 +1,4 @@
-/** Which clusters a question needs, and which ones no answer covers. */
+/** Which clusters a query needs, and which ones no answer covers. */
 import { CLUSTERS_MAX } from '../../../../core/protocol/fleet-list.ts';
 import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -6,7 +6,7 @@ import { status } from '../../../../core/protocol/status.ts';
 import { collections } from '../../../downstream/read-model/collections.ts';
 import { DEFINITION_KEYS } from '../../../downstream/read-model/queries/columns.ts';
 import { isObject } from '../../../downstream/read-model/queries/conditions.ts';
-import type { Question } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { Query } from '../../../downstream/read-model/queries/thread-messages.ts';
 import type { MissingCluster } from '../../../downstream/read-model/queries.ts';
 import type { Refusal } from '../../service/requests/refusal.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
@@ -32,13 +32,12 @@ export function clusterOfKey(key: unknown): number | undefined {
 }
 
 /** Returns the only cluster that can have an answer, so that no other is needed. Undefined: any can. */
-export function onlyClusterOf(question: Question): number | undefined {
-  if (question.kind === 'get') return clusterOfKey(question.key);
-  if (question.kind === 'statistics')
-    return 'processInstanceKey' in question.about ? clusterOfKey(question.about.processInstanceKey) : undefined;
-  if (question.kind !== 'search' || !isObject(question.search.filter)) return undefined;
-  const fields: Readonly<Record<string, { readonly kind: string }>> = collections[question.collection];
-  for (const [name, condition] of Object.entries(question.search.filter)) {
+export function onlyClusterOf(query: Query): number | undefined {
+  if (query.kind === 'get') return clusterOfKey(query.key);
+  if (query.kind === 'statistics') return 'processInstanceKey' in query.about ? clusterOfKey(query.about.processInstanceKey) : undefined;
+  if (query.kind !== 'search' || !isObject(query.search.filter)) return undefined;
+  const fields: Readonly<Record<string, { readonly kind: string }>> = collections[query.collection];
+  for (const [name, condition] of Object.entries(query.search.filter)) {
     if (!Object.hasOwn(fields, name) || fields[name]?.kind !== 'key' || SHARED_KEYS.has(name)) continue;
     const { $eq, $in }: Readonly<Record<string, unknown>> = isObject(condition) ? condition : { $eq: condition };
     const [only, ...others] = new Set((Array.isArray($in) && $in.length > 0 ? $in : [$eq]).map(clusterOfKey));

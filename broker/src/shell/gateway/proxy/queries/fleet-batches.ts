@@ -7,7 +7,7 @@ import {
   WriteBatchOperationRequest,
   type WriteBatchOperationResponse,
 } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
-import type { PositionToken, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { PositionToken, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { canChange, notChangeable } from '../../service/batch-operations/batch-records.ts';
 import { ItemList, visitItems } from '../../service/batch-operations/item-list.ts';
 import { itemRecords } from '../../service/batch-operations/start-batch.ts';
@@ -75,7 +75,7 @@ export async function changeParts(
 ): Promise<WrittenBatch | Refusal> {
   const found = await find(async (_readModel, options) => {
     const known = await findParts(parts, filtersOf([String(key)]), options);
-    return isProblem<QuestionProblem>(known) ? known : { ...known, ...oldestOf([], []) };
+    return isProblem<QueryProblem>(known) ? known : { ...known, ...oldestOf([], []) };
   });
   // The key of a later part means that part alone.
   const own = found.parts.filter((part) => operationKeyOf(part) === String(key));

@@ -1,12 +1,12 @@
-/** Translates the definition keys in questions and answers between the fleet and one cluster. */
+/** Translates the definition keys in queries and answers between the fleet and one cluster. */
 
 import { partitionNumber, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isAboutDeployed } from '../../../downstream/read-model/answer-source.ts';
 import { DEFINITION_KEYS } from '../../../downstream/read-model/queries/columns.ts';
 import { isObject, type LooseFilter } from '../../../downstream/read-model/queries/conditions.ts';
-import type { Answers, Question } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { Answers, Query } from '../../../downstream/read-model/queries/thread-messages.ts';
 import { invalid } from '../../../downstream/read-model/queries/values.ts';
-import type { QuestionProblem } from '../../../downstream/read-model/queries.ts';
+import type { QueryProblem } from '../../../downstream/read-model/queries.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 
 /** Nothing has it. */
@@ -27,10 +27,10 @@ export function withConditions(part: unknown, replaced: (name: string, condition
   );
 }
 
-/** The same for all conditions of a question. */
-export function questionWith(question: Question, replaced: (name: string, condition: unknown) => unknown): Question {
-  if (question.kind === 'search') return { ...question, search: withConditions(question.search, replaced) } as Question;
-  return question.kind === 'statistics' ? ({ ...question, about: withConditions(question.about, replaced) } as Question) : question;
+/** The same for all conditions of a query. */
+export function queryWith(query: Query, replaced: (name: string, condition: unknown) => unknown): Query {
+  if (query.kind === 'search') return { ...query, search: withConditions(query.search, replaced) } as Query;
+  return query.kind === 'statistics' ? ({ ...query, about: withConditions(query.about, replaced) } as Query) : query;
 }
 
 /** Returns a condition with other keys. What is no key stays, so that the cluster says what is wrong with it. */
@@ -43,9 +43,9 @@ export function withKeys(condition: unknown, translate: Translate): unknown {
 }
 
 /** The digits of a definition's key differ from cluster to cluster, so a pattern means something else in each. */
-export function patternProblem(question: Question): QuestionProblem | undefined {
-  let problem: QuestionProblem | undefined;
-  questionWith(question, (name, condition) => {
+export function patternProblem(query: Query): QueryProblem | undefined {
+  let problem: QueryProblem | undefined;
+  queryWith(query, (name, condition) => {
     if (DEFINITION_KEYS.has(name) && isObject(condition) && condition['$like'] !== undefined)
       problem = invalid(`a proxy cannot compare ${name} with $like: use $eq or $in`);
     return condition;
@@ -53,22 +53,22 @@ export function patternProblem(question: Question): QuestionProblem | undefined 
   return problem;
 }
 
-/** Returns a question as one cluster gets it. */
-export function questionFor(question: Question, { id, definitionKeys }: Pick<ProxiedCluster, 'id' | 'definitionKeys'>): Question {
+/** Returns a query as one cluster gets it. */
+export function queryFor(query: Query, { id, definitionKeys }: Pick<ProxiedCluster, 'id' | 'definitionKeys'>): Query {
   const shown = partitionOfKey(definitionKeys.toFleet(wireKey(partitionNumber(id, 1), 0)));
   const translate: Translate = (digits) => {
     const [key, partition] = [BigInt(digits), partitionOfKey(BigInt(digits))];
     // A key of no definition stays below or above all of them.
     return partition === shown ? String(definitionKeys.toCluster(key)) : partition < shown ? NO_KEY : ABOVE_ALL;
   };
-  if ((question.kind === 'get' || question.kind === 'file') && isAboutDeployed(question))
-    return { ...question, key: withKeys(question.key, translate) as string };
-  return questionWith(question, (name, condition) => (DEFINITION_KEYS.has(name) ? withKeys(condition, translate) : condition));
+  if ((query.kind === 'get' || query.kind === 'file') && isAboutDeployed(query))
+    return { ...query, key: withKeys(query.key, translate) as string };
+  return queryWith(query, (name, condition) => (DEFINITION_KEYS.has(name) ? withKeys(condition, translate) : condition));
 }
 
 /** Gives the items of a cluster's answers the keys that clients know, in place. */
 export function translateAnswers(
-  kind: Question['kind'],
+  kind: Query['kind'],
   answers: readonly Answer[],
   { definitionKeys }: Pick<ProxiedCluster, 'definitionKeys'>,
 ): void {
@@ -80,7 +80,7 @@ export function translateAnswers(
 }
 
 /** Returns the items that an answer has whole. */
-export function itemsOf(kind: Question['kind'], answer: Answer): readonly LooseFilter[] {
+export function itemsOf(kind: Query['kind'], answer: Answer): readonly LooseFilter[] {
   if (kind === 'file' || answer === undefined) return [];
   if (kind === 'get') return [answer as LooseFilter];
   if (kind === 'statistics') return answer as Answers['statistics'];

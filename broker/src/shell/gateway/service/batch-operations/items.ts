@@ -4,13 +4,13 @@ import { counterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Filter, QueryOptions, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { both, visitAll } from '../../../downstream/read-model/whole-searches.ts';
 import type { BatchItem, ChosenItems } from '../context/batch-types.ts';
 import { ItemList, piecesOf } from './item-list.ts';
 
-/** Items are looked up by so many keys with one question. */
-const KEYS_PER_QUESTION = 5_000;
+/** Items are looked up by so many keys with one query. */
+const KEYS_PER_QUERY = 5_000;
 
 /** Which items somebody has chosen. The two filters apply to open incidents and running instances; for a deletion, to finished ones. */
 export interface Choice {
@@ -23,7 +23,7 @@ export interface Choice {
   readonly limit?: number | undefined;
 }
 
-type Items = ChosenItems | QuestionProblem;
+type Items = ChosenItems | QueryProblem;
 
 const RUNNING: Filter<'processInstances'> = { state: { $in: ['ACTIVE', 'SUSPENDED'] } };
 
@@ -42,11 +42,11 @@ export async function chosenItems(
   type: BatchOperationType,
   choice: Choice,
   itemsMax: number,
-  options: QuestionOptions,
+  options: QueryOptions,
 ): Promise<Items> {
   const { instances = {}, incidents, incidentKeys, limit = Number.POSITIVE_INFINITY } = choice;
   const wanted = Math.min(limit, itemsMax + 1);
-  const bounded = (items: Items): Items => (!isProblem<QuestionProblem>(items) && items.length > itemsMax ? tooMany(itemsMax) : items);
+  const bounded = (items: Items): Items => (!isProblem<QueryProblem>(items) && items.length > itemsMax ? tooMany(itemsMax) : items);
   const incidentsOf = async (filters: Iterable<Filter<'incidents'>>): Promise<Items> =>
     bounded(await openIncidents(readModel, filters, wanted, options));
   const isRetry = type === 'RESOLVE_INCIDENT';
@@ -59,24 +59,23 @@ export async function chosenItems(
   const visit = (instance: Item<'processInstances'>): void => listed.push(instanceItem(instance));
   const search = { filter: both(instances, ELIGIBLE[type] ?? RUNNING), sort, visit };
   const found = bounded((await visitAll(readModel, 'processInstances', search, isRetry ? itemsMax + 1 : wanted, options)) ?? listed);
-  return isProblem<QuestionProblem>(found) || !isRetry ? found : await incidentsOf(filtersWithin(found));
+  return isProblem<QueryProblem>(found) || !isRetry ? found : await incidentsOf(filtersWithin(found));
 }
 
 function* filtersWithin(instances: ChosenItems): Iterable<Filter<'incidents'>> {
-  for (const some of piecesOf(instances, KEYS_PER_QUESTION))
-    yield { ancestorProcessInstanceKey: { $in: some.map(({ itemKey }) => itemKey) } };
+  for (const some of piecesOf(instances, KEYS_PER_QUERY)) yield { ancestorProcessInstanceKey: { $in: some.map(({ itemKey }) => itemKey) } };
 }
 
-/** Cuts keys into those of one question. */
+/** Cuts keys into those of one query. */
 export function inPieces(keys: readonly string[]): readonly (readonly string[])[] {
-  return [...piecesOf(keys, KEYS_PER_QUESTION)];
+  return [...piecesOf(keys, KEYS_PER_QUERY)];
 }
 
 async function openIncidents(
   readModel: ReadModel,
   filters: Iterable<Filter<'incidents'>>,
   wanted: number,
-  options: QuestionOptions,
+  options: QueryOptions,
 ): Promise<Items> {
   // Two filters can find the same incident: one by a caller, and one by the instance that it called.
   const seen = new RankedKeys<number>(Uint16Array);
@@ -103,6 +102,6 @@ function incidentItem({ incidentKey, processInstanceKey, processDefinitionId, te
   return { itemKey: incidentKey, processInstanceKey, processDefinitionId, tenantId, jobKey: exhausted };
 }
 
-function tooMany(itemsMax: number): QuestionProblem {
+function tooMany(itemsMax: number): QueryProblem {
   return { kind: 'invalid', problem: `the filter matches more than ${itemsMax} items: choose fewer, and the others later` };
 }

@@ -1,6 +1,6 @@
 /** Describes a batch operation to the gateway that starts or changes it: its plan, its items and its result. */
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Freshness, PositionToken, QueryOptions, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 
 /** The members of a plan for MOVE_PROCESS_INSTANCE. */
 export interface MovePlan {
@@ -70,5 +70,5 @@ export interface BatchChange {
   readonly key: bigint;
   readonly to: BatchControl;
   /** Asks the read model about what the caller may change. It throws if there is no answer. */
-  find<T extends Freshness>(question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>): Promise<T>;
+  find<T extends Freshness>(query: (readModel: ReadModel, options: QueryOptions) => Promise<T | QueryProblem>): Promise<T>;
 }

@@ -3,7 +3,7 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { PositionToken, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/queries.ts';
+import type { PositionToken, QueryOptions, QueryProblem } from '../../../downstream/read-model/queries.ts';
 import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
@@ -22,7 +22,7 @@ export const NO_HISTORY = refuse(
 );
 
 /** Returns the refusal for a query that the read model has not answered. */
-export function refusalOfQuery({ kind, isLasting, problem }: QuestionProblem): Refusal {
+export function refusalOfQuery({ kind, isLasting, problem }: QueryProblem): Refusal {
   if (kind === 'invalid') return refuse(status.INVALID_ARGUMENT, problem);
   if (kind === 'denied') return refuse(status.PERMISSION_DENIED, problem);
   if (kind === 'timeout') return refuse(status.DEADLINE_EXCEEDED, problem);
@@ -30,7 +30,7 @@ export function refusalOfQuery({ kind, isLasting, problem }: QuestionProblem): R
 }
 
 /** Returns the options that limit a query to what a caller may use an operation on. */
-export function scopeOf(operation: Operation, caller: Caller | undefined): Pick<QuestionOptions, 'visible' | 'asker'> {
+export function scopeOf(operation: Operation, caller: Caller | undefined): Pick<QueryOptions, 'visible' | 'asker'> {
   return { visible: caller?.grant(operation).limits, asker: { caller, operation: operation.name } };
 }
 
@@ -55,7 +55,7 @@ export async function changeableInstance(
       partitions: [processed.partitionId],
       ...scopeOf(asking, caller),
     });
-    return isProblem<QuestionProblem>(found) ? refusalOfQuery(found) : found.item;
+    return isProblem<QueryProblem>(found) ? refusalOfQuery(found) : found.item;
   };
   const changeable = await find(operation);
   if (changeable !== undefined) return changeable;

@@ -5,7 +5,7 @@ import { isJobDefinition, RESULT_VARIABLE } from '../../../../core/protocol/job-
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, Page, PositionToken, QuestionProblem, ReadModel, Search } from '../../../downstream/read-model/queries.ts';
+import type { Filter, Page, PositionToken, QueryProblem, ReadModel, Search } from '../../../downstream/read-model/queries.ts';
 import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
@@ -148,6 +148,6 @@ class OutcomeQueries {
   ): Promise<Page<C> | Refusal> {
     const place = { after: [this.#position], partitions: [this.#position.partitionId], timeoutMs: WAIT_MS };
     const page = await this.#readModel.search(collection, search, { ...place, ...scopeOf(operation, this.#caller) });
-    return isProblem<QuestionProblem>(page) ? refusalOfQuery(page) : page;
+    return isProblem<QueryProblem>(page) ? refusalOfQuery(page) : page;
   }
 }

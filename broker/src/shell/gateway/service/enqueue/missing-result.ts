@@ -4,7 +4,7 @@ import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionProblem } from '../../../downstream/read-model/queries.ts';
+import type { Filter, QueryProblem } from '../../../downstream/read-model/queries.ts';
 import { askEngine } from '../commands/run-commands.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
@@ -142,7 +142,7 @@ class Inquiry {
     if (isProblem<Refusal>(position)) return undefined;
     const options = { after: [position], timeoutMs: EXPLAIN_MS_MAX, ...scopeOf(operations.search, this.#requester.caller) };
     const page = await readModel.search(collection, { filter, page: { limit: 1 } }, options);
-    return isProblem<QuestionProblem>(page) ? undefined : page.items[0];
+    return isProblem<QueryProblem>(page) ? undefined : page.items[0];
   }
 
   #may(operation: Operation): boolean {

@@ -5,7 +5,7 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { PositionToken, QuestionOptions } from '../../../downstream/read-model/queries.ts';
+import type { PositionToken, QueryOptions } from '../../../downstream/read-model/queries.ts';
 import { startBatch } from '../batch-operations/start-batch.ts';
 import { FailedRuns } from '../commands/failed-runs.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
@@ -56,7 +56,7 @@ export async function findErasable(
   const view = erasureDenial(requester, searched) ?? (await context.repairs.inspectErasure([], requester, searched));
   if (isProblem<Refusal>(view)) return view;
   const missing = new Set<string>();
-  const onMissing: QuestionOptions['onMissing'] = (clusters) => {
+  const onMissing: QueryOptions['onMissing'] = (clusters) => {
     for (const { reason } of clusters) missing.add(reason);
   };
   const scope = scopeOf(operations.erase, requester.caller);

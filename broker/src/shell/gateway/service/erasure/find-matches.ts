@@ -2,7 +2,7 @@
 
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Filter, QueryOptions, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { inPieces } from '../batch-operations/items.ts';
 import type { FailedRuns } from '../commands/failed-runs.ts';
 import { refusalOfQuery } from '../dispatch/queries.ts';
@@ -78,7 +78,7 @@ export async function findMatches(
   failedRuns: FailedRuns,
   wanted: Wanted,
   near: NearMatches,
-  options: QuestionOptions,
+  options: QueryOptions,
 ): Promise<Matches | Refusal> {
   try {
     const history = new HistorySearch(readModel, wanted.tenantId, options);
@@ -155,7 +155,7 @@ class Finder {
   async #withValue(): Promise<readonly Instance[]> {
     const { subject } = this.#wanted;
     const names = variableNames(subject);
-    // One value in each question, because only that uses the index.
+    // One value in each query, because only that uses the index.
     const whole = await this.#history.all(
       'processInstances',
       subject.values.map((value) => ({ ...this.#history.ofTenant, variables: [{ name: subject.name, value }] })),

@@ -2,15 +2,15 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { Filter, QueryOptions, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { inPieces } from '../batch-operations/items.ts';
 
 /** Ends a search that the history has not answered. */
 export class Unanswered extends Error {
-  readonly problem: QuestionProblem;
+  readonly problem: QueryProblem;
 
-  constructor(problem: QuestionProblem) {
+  constructor(problem: QueryProblem) {
     super(problem.problem);
     this.problem = problem;
   }
@@ -20,9 +20,9 @@ export class HistorySearch {
   /** The part of a filter that keeps it to the tenant of the erasure. */
   readonly ofTenant: { readonly tenantId?: string };
   readonly #readModel: ReadModel;
-  readonly #options: QuestionOptions;
+  readonly #options: QueryOptions;
 
-  constructor(readModel: ReadModel, tenantId: string | undefined, options: QuestionOptions) {
+  constructor(readModel: ReadModel, tenantId: string | undefined, options: QueryOptions) {
     this.ofTenant = tenantId === undefined ? {} : { tenantId };
     this.#readModel = readModel;
     this.#options = options;
@@ -37,7 +37,7 @@ export class HistorySearch {
     let found: readonly Item<C>[] = [];
     for (const filter of filters) {
       const some = await allItems(this.#readModel, collection, { filter, fullValues: true, isWanted }, BATCH_ITEMS_MAX + 1, this.#options);
-      if (isProblem<QuestionProblem>(some)) throw new Unanswered(some);
+      if (isProblem<QueryProblem>(some)) throw new Unanswered(some);
       found = found.concat(some);
       if (found.length > BATCH_ITEMS_MAX)
         throw tooMany(collection === 'processInstances' ? 'instances' : 'variables, messages or other items');
@@ -70,7 +70,7 @@ export class HistorySearch {
   /** Whether the tenant has an item that fits. */
   async has<C extends CollectionName>(collection: C, filter: Filter<C>): Promise<boolean> {
     const some = await allItems(this.#readModel, collection, { filter: { ...this.ofTenant, ...filter } }, 1, this.#options);
-    if (isProblem<QuestionProblem>(some)) throw new Unanswered(some);
+    if (isProblem<QueryProblem>(some)) throw new Unanswered(some);
     return some.length > 0;
   }
 }

@@ -2,7 +2,7 @@
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { runOutput, SWEEP_LEVEL } from '../../../../core/protocol/values/run-output.ts';
-import type { PositionToken, QuestionProblem } from '../../../downstream/read-model/queries.ts';
+import type { PositionToken, QueryProblem } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
@@ -56,7 +56,7 @@ async function unknownAmong({ keys, position }: Listed, partition: number, conte
   const wired = keys.map((key) => String(wireKey(partition, key)));
   for (const filter of ofInstances(wired, {})) {
     const found = await allItems(readModel, 'processInstances', { filter, skipsTotal: true }, keys.length, options);
-    if (isProblem<QuestionProblem>(found)) return refusalOfQuery(found);
+    if (isProblem<QueryProblem>(found)) return refusalOfQuery(found);
     for (const key of keysOf(found)) unknown.delete(counterOfKey(BigInt(key)));
   }
   return [...unknown];

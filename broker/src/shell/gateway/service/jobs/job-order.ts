@@ -30,7 +30,7 @@ interface Front {
   /** False: the source cannot say what waits there. */
   tells: boolean;
   silentUntilMs: number;
-  /** Claims since the source was asked; undefined while no question is under way. */
+  /** Claims since the source was asked; undefined while no query is under way. */
   claimedSinceAsked: number | undefined;
 }
 

@@ -1,16 +1,16 @@
-/** Answers the questions of a proxy, with this cluster's rules for the caller behind it. */
+/** Answers the queries of a proxy, with this cluster's rules for the caller behind it. */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AskRequest } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { Gathered } from '../../../downstream/read-model/answer-source.ts';
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
-import { readQuestion } from '../../../downstream/read-model/queries/checked-query.ts';
+import { readQuery } from '../../../downstream/read-model/queries/checked-query.ts';
 import { firstOfPages } from '../../../downstream/read-model/queries/merge.ts';
 import { orderOf } from '../../../downstream/read-model/queries/order.ts';
 import { rangeOf } from '../../../downstream/read-model/queries/partition-queries.ts';
-import type { Answers, Question } from '../../../downstream/read-model/queries/thread-messages.ts';
+import type { Answers, Query } from '../../../downstream/read-model/queries/thread-messages.ts';
 import { invalid } from '../../../downstream/read-model/queries/values.ts';
-import type { QuestionProblem, VisiblePart } from '../../../downstream/read-model/queries.ts';
+import type { QueryProblem, VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
 import { NO_HISTORY } from '../dispatch/queries.ts';
@@ -22,19 +22,19 @@ export async function answerProxy(
   context: GatewayContext,
   caller: Caller | undefined,
   signal: AbortSignal,
-): Promise<Gathered | QuestionProblem> {
+): Promise<Gathered | QueryProblem> {
   const readModel = context.readModel?.();
   if (!(readModel instanceof MergedReadModel)) return { kind: 'unavailable', problem: NO_HISTORY.problem, isLasting: true };
   const operation = askingOperation(name);
   if (operation === undefined) return invalid(`'${name}' is no operation that reads the history`);
   const grant = caller?.grant(operation);
   if (grant?.refusal !== undefined) return { kind: 'denied', problem: grant.refusal.problem };
-  const sent = readQuestion(json);
-  if (isProblem<QuestionProblem>(sent)) return sent;
-  const { question, partitions } = sent;
+  const sent = readQuery(json);
+  if (isProblem<QueryProblem>(sent)) return sent;
+  const { question: query, partitions } = sent;
   const visible = inBoth(sent.visible, grant?.limits);
-  const found = await readModel.source.ask(question, { after, timeoutMs, signal, partitions, visible });
-  return isProblem<QuestionProblem>(found) ? found : { ...found, answers: shortened(question, found.answers) };
+  const found = await readModel.source.ask(query, { after, timeoutMs, signal, partitions, visible });
+  return isProblem<QueryProblem>(found) ? found : { ...found, answers: shortened(query, found.answers) };
 }
 
 /** Others, such as `topology`, are allowed to everybody and without limits. */
@@ -57,10 +57,10 @@ function shared(left: readonly string[] | undefined, right: readonly string[] | 
 }
 
 /** Each partition has answered a search with a whole page. Only the first items of all can be on the proxy's page. */
-function shortened(question: Question, answers: Gathered['answers']): Gathered['answers'] {
-  if (question.kind !== 'search') return answers;
-  const { sort, page } = question.search;
-  const [order, range] = [orderOf(question.collection, sort), rangeOf(page)];
+function shortened(query: Query, answers: Gathered['answers']): Gathered['answers'] {
+  if (query.kind !== 'search') return answers;
+  const { sort, page } = query.search;
+  const [order, range] = [orderOf(query.collection, sort), rangeOf(page)];
   if (isProblem(order) || isProblem(range)) return answers;
   return [firstOfPages(answers as readonly Answers['search'][], order, range.from + range.limit, page?.before !== undefined)];
 }

@@ -15,7 +15,7 @@ import { changeableInstance } from '../dispatch/queries.ts';
 import { operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 
-/** The proxy has found the items, or the operation that it changes, by a question to which these rules applied. */
+/** The proxy has found the items, or the operation that it changes, by a query to which these rules applied. */
 export async function writeBatchStep(
   request: WriteBatchOperationRequest,
   context: GatewayContext,

@@ -3,7 +3,7 @@ import { ListSuspensionsRequest } from '@millrace/proto/v1/suspensions';
 import { expect, test } from 'vitest';
 import { partitionNumber, wireKey } from '../../../../core/protocol/key.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { QuestionOptions, ReadModel } from '../../../downstream/read-model/queries.ts';
+import type { QueryOptions, ReadModel } from '../../../downstream/read-model/queries.ts';
 import { listSuspensions } from './list-suspensions.ts';
 
 type Row = Item<'suspensions'>;
@@ -29,7 +29,7 @@ function row(clusterId: number, name: string, startMinute: number, endMinute?: n
 
 /** The clusters 0 and 1 answer. `fitting`: the most rows that fit in a page. */
 function listOf(rows: readonly Row[], limit = 0, fitting = rows.length): Promise<object> {
-  async function search(_collection: string, { filter, page }: Asked, options: QuestionOptions): Promise<object> {
+  async function search(_collection: string, { filter, page }: Asked, options: QueryOptions): Promise<object> {
     options.onAnswered?.([0, 1]);
     const found = rows.filter((one) => filter.processInstanceKey?.$exists !== (one.processInstanceKey === null));
     found.sort((a, b) => b.startDate.localeCompare(a.startDate));

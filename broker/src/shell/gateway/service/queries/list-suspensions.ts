@@ -5,7 +5,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type DistinctSuspension, distinctSuspensions } from '../../../../summaries/distinct-suspensions.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import { ITEMS_MAX } from '../../../downstream/read-model/queries/partition-queries.ts';
-import type { Page, QuestionOptions, QuestionProblem, Search } from '../../../downstream/read-model/queries.ts';
+import type { Page, QueryOptions, QueryProblem, Search } from '../../../downstream/read-model/queries.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
 import { NO_HISTORY, refusalOfQuery, scopeOf } from '../dispatch/queries.ts';
@@ -31,7 +31,7 @@ export async function listSuspensions(
   const filter = { ...(tenantId !== '' && { tenantId }), ...(!includeEnded && { endDate: { $exists: false } }) };
   const max = limit || LIMIT_DEFAULT;
   const gaps = new Map<number, string>();
-  const onMissing: QuestionOptions['onMissing'] = (missing) => {
+  const onMissing: QueryOptions['onMissing'] = (missing) => {
     // Foreign clusters have no suspensions.
     for (const { clusterId, cause, reason } of missing) if (cause !== 'foreign') gaps.set(clusterId, reason);
   };
@@ -48,8 +48,8 @@ export async function listSuspensions(
     // The caller's limit would separate the copies that the clusters have of one suspension.
     readModel.search('suspensions', searchOf(false, ITEMS_MAX), { ...options, onAnswered: (ids) => answered.push(...ids) }),
   ]);
-  if (isProblem<QuestionProblem>(ofInstances)) return refusalOfQuery(ofInstances);
-  if (isProblem<QuestionProblem>(copies)) return refusalOfQuery(copies);
+  if (isProblem<QueryProblem>(ofInstances)) return refusalOfQuery(ofInstances);
+  if (isProblem<QueryProblem>(copies)) return refusalOfQuery(copies);
   const found = distinctSuspensions([...ofInstances.items, ...copies.items]);
   return {
     suspensions: found.slice(0, max).map((item) => toWire(item, isCut(copies) ? [] : answered)),

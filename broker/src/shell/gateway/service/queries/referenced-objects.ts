@@ -3,7 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { OBJECT_PREFIX_DIGITS } from '../../../../core/protocol/values/object-reference.ts';
 import { ANY_OBJECT, RELEASES_KEPT_MS } from '../../../downstream/read-model/object-releases.ts';
-import type { QuestionProblem } from '../../../downstream/read-model/queries.ts';
+import type { QueryProblem } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { firstObjectIds, OBJECT_IDS_MAX } from '../../../partition/replica/state/referenced-objects.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
@@ -46,7 +46,7 @@ async function released(after: string, withinMs: number, context: GatewayContext
   };
   const options = { after: processed, timeoutMs: CATCH_UP_MS_MAX };
   const rows = await allItems(readModel, 'objectReleases', { filter, sort: [{ field: 'prefix' }] }, OBJECT_IDS_MAX, options);
-  if (isProblem<QuestionProblem>(rows)) return refusalOfQuery(rows);
+  if (isProblem<QueryProblem>(rows)) return refusalOfQuery(rows);
   const lossAgesMs = rows.flatMap(({ prefix, releaseTime }) => (prefix === ANY_OBJECT ? Math.max(0, nowMs - Date.parse(releaseTime)) : []));
   return {
     ids: firstObjectIds(

@@ -18,7 +18,7 @@ import { withKeys } from '../requests/with-keys.ts';
 /** The pauses between two lookups of a frozen instance, and their sum in milliseconds. */
 const PAUSES = { firstMs: 5, maxMs: 250 };
 const FROZEN_MS_MAX = 10_000;
-/** Most questions for one command. Each move of the last minutes takes one. */
+/** Most queries for one command. Each move of the last minutes takes one. */
 const LOOKUPS_MAX = 1_000;
 /** How long a partition may take to answer, in milliseconds. */
 export const LOOKUP_MS = 4_000;

@@ -25,7 +25,7 @@ import { hasHistory, includesFailed, type Narrowed, OF_STATE, stateOnlyRuns } fr
 
 const { RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED } = wire.RunState;
 const ENDS: readonly wire.RunState[] = [RUN_STATE_COMPLETED, RUN_STATE_FAILED, RUN_STATE_CANCELED];
-/** Most runs that one question finds beside those of a page. */
+/** Most runs that one query finds beside those of a page. */
 const RELATED_MAX = 100_000;
 
 export async function deleteRun(

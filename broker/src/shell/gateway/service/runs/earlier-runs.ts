@@ -37,7 +37,7 @@ export async function supersedeElsewhere(
     groups.set(name, [...(groups.get(name) ?? []), run]);
   }
   for (const members of groups.values()) {
-    // Few ids have runs in several partitions, so one question rules out most.
+    // Few ids have runs in several partitions, so one query rules out most.
     const spread = await latestOfIds(history, endedElsewhere(members[0] as EndedRun), members, false);
     if (isProblem<Refusal>(spread)) return spread;
     for (const run of members.filter(({ businessId }) => spread.has(businessId))) {

@@ -1,4 +1,4 @@
-/** Tells the watches of a gateway when a run has changed that may concern them. They share the questions, so an idle watch asks none. */
+/** Tells the watches of a gateway when a run has changed that may concern them. They share the queries, so an idle watch asks none. */
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Filter, Statistics } from '../../../downstream/read-model/queries.ts';
@@ -18,7 +18,7 @@ const UNTOLD_MS = 500;
 const PAUSE_MS = { usual: 25, unconcerned: 250 };
 /** A history that is cut off from its cluster looks quiet. So after this many looks without a change, a leader must answer. */
 const QUIET_LOOKS_MAX = 30;
-/** Changed runs of a partition that are read to spare the watches their own questions. Of more, those questions cost less. */
+/** Changed runs of a partition that are read to spare the watches their own queries. Of more, those queries cost less. */
 const SHARED_RUNS = { perWatch: 100, perPage: 2_000, max: 50_000 };
 
 /** By partition. */

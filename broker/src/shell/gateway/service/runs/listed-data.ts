@@ -8,7 +8,7 @@ import type { RunHistory } from './run-history.ts';
 
 /** A page ends before the run whose data would exceed this, unless that is its first. With the rest of the runs, it fits into a message. */
 const PAGE_DATA_BYTES_MAX = 1024 * 1024;
-/** Runs whose data is read with one question. What lies behind the end of the page is read in vain. */
+/** Runs whose data is read with one query. What lies behind the end of the page is read in vain. */
 const READ_TOGETHER = 25;
 
 /** The data of the first runs, as many as fit into a page. Undefined stands for a run that was deleted meanwhile. */

@@ -19,7 +19,7 @@ import type { RunHistory } from './run-history.ts';
 const READS_MAX = 5;
 /** With more instances under way, no read would be free of them. */
 const LEAVING_MAX = 1_000;
-/** Time for the way of a question to its partition, ms. A slower question may have missed a move. */
+/** Time for the way of a query to its partition, ms. A slower query may have missed a move. */
 const WAY_MS = 1_000;
 
 export const leavingAt: CommandRpc<LeavingQuery, LeavingAnswer> = {

@@ -6,15 +6,7 @@ import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type {
-  Filter,
-  Page,
-  QuestionOptions,
-  QuestionProblem,
-  ReadModel,
-  Search,
-  Statistics,
-} from '../../../downstream/read-model/queries.ts';
+import type { Filter, Page, QueryOptions, QueryProblem, ReadModel, Search, Statistics } from '../../../downstream/read-model/queries.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
@@ -45,7 +37,7 @@ export interface RunVariables {
 
 export class RunHistory {
   readonly #context: ServiceContext;
-  readonly #scope: QuestionOptions;
+  readonly #scope: QueryOptions;
   /** By collection and the key of the run. */
   readonly #readAhead = new Map<string, readonly Item<Part>[]>();
   readonly #unread = new Map<string, number>();
@@ -175,7 +167,7 @@ export class RunHistory {
     );
   }
 
-  /** Does that for many runs of one partition with one question. */
+  /** Does that for many runs of one partition with one query. */
   async countUnread(runs: readonly Item<'runs'>[]): Promise<Refusal | undefined> {
     const keys = runs.map(({ processInstanceKey }) => processInstanceKey);
     const search = { filter: { processInstanceKey: { $in: keys }, correlationKey: markOf('MESSAGE') }, skipsTotal: true };
@@ -188,7 +180,7 @@ export class RunHistory {
     return undefined;
   }
 
-  /** Reads the parts of many runs with few questions. Resolves with false if they are too large, and each must be read alone. */
+  /** Reads the parts of many runs with few queries. Resolves with false if they are too large, and each must be read alone. */
   async readAhead(runs: readonly Item<'runs'>[], parts: readonly Part[] = PARTS): Promise<boolean> {
     this.#readAhead.clear();
     let length = 0;
@@ -220,12 +212,12 @@ export class RunHistory {
   }
 
   async #ask<T extends object>(
-    place: QuestionOptions,
-    question: (model: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
+    place: QueryOptions,
+    query: (model: ReadModel, options: QueryOptions) => Promise<T | QueryProblem>,
   ): Promise<T | Refusal> {
     const model = this.#context.readModel?.();
     if (model === undefined) return NO_HISTORY;
-    const answer = await question(model, { timeoutMs: WAIT_MS, ...place, ...this.#scope });
-    return isProblem<QuestionProblem>(answer) ? refusalOfQuery(answer) : answer;
+    const answer = await query(model, { timeoutMs: WAIT_MS, ...place, ...this.#scope });
+    return isProblem<QueryProblem>(answer) ? refusalOfQuery(answer) : answer;
   }
 }

@@ -1,4 +1,4 @@
-/** Lets concurrent reads of ended runs share their questions, because most of what a question costs does not depend on its rows. */
+/** Lets concurrent reads of ended runs share their queries, because most of what a query costs does not depend on its rows. */
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
@@ -10,7 +10,7 @@ import { RunHistory } from './run-history.ts';
 const GROUP_RUNS_MAX = 100;
 
 interface Group {
-  /** Undefined once their questions have begun. */
+  /** Undefined once their queries have begun. */
   runs: Item<'runs'>[] | undefined;
   readonly history: Promise<RunHistory | undefined>;
 }

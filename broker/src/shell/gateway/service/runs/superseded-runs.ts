@@ -16,7 +16,7 @@ import { RunHistory } from './run-history.ts';
 import { ROOTS } from './run-pages.ts';
 import { hasHistory } from './state-only-runs.ts';
 
-/** Runs that are read with one question. */
+/** Runs that are read with one query. */
 const READ_MAX = 1_000;
 export const LATEST_FIRST = [
   { field: 'startDate', order: 'DESC' },
@@ -168,7 +168,7 @@ async function beganBefore(key: bigint, kept: KeptRun, history: RunHistory | und
   return isProblem<Refusal>(earlier) ? earlier : earlier?.items.length === 1;
 }
 
-/** Each question leaves out the ids that are answered, so an id with very many runs fills only one page. */
+/** Each query leaves out the ids that are answered, so an id with very many runs fills only one page. */
 export async function latestOfIds(
   history: RunHistory,
   filter: Filter<'runs'>,

@@ -1,6 +1,6 @@
 /** Finds the watches that a run may concern, without looking at the others. */
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions } from '../../../downstream/read-model/queries.ts';
+import type { Filter, QueryOptions } from '../../../downstream/read-model/queries.ts';
 
 /** The fields by which a filter is ruled out. Those that tell most runs apart come first. */
 const FIELDS = ['tags', 'processDefinitionId', 'queue', 'state', 'tenantId'] as const;
@@ -15,7 +15,7 @@ export function traitsOf(run: Pick<Item<'runs'>, (typeof FIELDS)[number]>): read
 }
 
 /** Other conditions than a value, `$in` and tags rule nothing out. */
-export function demandsOf(filter: Filter<'runs'>, visible: QuestionOptions['visible']): Demands {
+export function demandsOf(filter: Filter<'runs'>, visible: QueryOptions['visible']): Demands {
   const processes = visible?.every(({ processIds }) => processIds !== undefined)
     ? visible.flatMap(({ processIds = [] }) => processIds)
     : [];

@@ -2,7 +2,7 @@
 import { RunFilter, RunState, type WatchRunsResponse } from '@millrace/proto/v1/runs';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { wireKey } from '../../../../core/protocol/key.ts';
-import type { QuestionOptions } from '../../../downstream/read-model/queries.ts';
+import type { QueryOptions } from '../../../downstream/read-model/queries.ts';
 import { Caller } from '../authorization/caller.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import { demandsOf, traitsOf, WatchIndex } from './watch-index.ts';
@@ -28,18 +28,18 @@ function runOf(number: number, type: string, tags: readonly string[]) {
 function broker() {
   const [runs, listeners] = [[] as ReturnType<typeof runOf>[], new Set<() => void>()];
   /** `own`: those with the filter of a watch. */
-  const questions = { all: 0, own: 0 };
+  const queries = { all: 0, own: 0 };
   let position = 0;
   const model = {
     onChange: (listener: () => void) => (listeners.add(listener), () => listeners.delete(listener)),
     async statistics() {
-      questions.all++;
+      queries.all++;
       return { items: [{ partition: 1, position, timeMs: Date.parse(runs.at(-1)?.changeDate ?? '') || 0 }] };
     },
-    async search(_collection: string, { filter, page }: Asked, { visible }: QuestionOptions) {
+    async search(_collection: string, { filter, page }: Asked, { visible }: QueryOptions) {
       const { changeDate: range, processDefinitionId: processes, tags = [] } = filter;
-      questions.all++;
-      if (processes !== undefined) questions.own++;
+      queries.all++;
+      if (processes !== undefined) queries.own++;
       const matches = runs.filter(
         (run) =>
           (range === undefined || (run.changeDate >= range.$gte && run.changeDate <= (range.$lte ?? run.changeDate))) &&
@@ -84,11 +84,11 @@ function broker() {
       void watchRuns({ filter: RunFilter.create(filter), after: '' }, { signal, send }, context, { caller });
       return types;
     },
-    /** The questions of the next second. */
-    async work(): Promise<typeof questions> {
-      Object.assign(questions, { all: 0, own: 0 });
+    /** The queries of the next second. */
+    async work(): Promise<typeof queries> {
+      Object.assign(queries, { all: 0, own: 0 });
       await vi.advanceTimersByTimeAsync(1_000);
-      return { ...questions };
+      return { ...queries };
     },
   };
 }
@@ -104,7 +104,7 @@ test.each<[string, (index: number) => [Partial<RunFilter>, Caller?]]>([
   ['watches by tag', (index) => [{ tags: [`tag-${index}`] }]],
   ['watches of different callers', (index) => [{ types: ['still'] }, reader(`user-${index}`)]],
   ['watches of callers who may not see the runs', (index) => [{}, reader(`user-${index}`, ['job.still'])]],
-])('changes of other runs cost 50 %s no more questions than four', async (_name, watchOf) => {
+])('changes of other runs cost 50 %s no more queries than four', async (_name, watchOf) => {
   const workOf = async (count: number) => {
     const { write, watch, work } = broker();
     // Their own runs are the last that have changed.
@@ -141,7 +141,7 @@ test('a burst that is too large to share loses no run', async () => {
   expect(seen).toEqual(['rare']);
 });
 
-test('equal watches share a question, but not with callers who see other runs', async () => {
+test('equal watches share a query, but not with callers who see other runs', async () => {
   const { write, watch, work } = broker();
   const [whole, limited] = [times(100, (index) => watch({}, reader(`user-${index}`))), watch({}, reader('bo', ['job.shown']))];
   await work();

@@ -22,7 +22,7 @@ import { ShownRuns } from './shown-runs.ts';
 
 /** Runs of one response. */
 const PAGE_SIZE = 250;
-/** One question covers so many milliseconds of changes at first. The span follows their number, because all of it is sorted for each page. */
+/** One query covers so many milliseconds of changes at first. The span follows their number, because all of it is sorted for each page. */
 const SPAN = { firstMs: 1_000, minMs: 10, factor: 4 };
 /** A line of a log also counts as a change. So a run is left out if it was the same so shortly before, for at most so many runs. */
 const REMEMBERED = { ms: 5_000, runsMax: 10_000 };
@@ -34,8 +34,8 @@ const CURSOR = /^[oc](_\d{1,4}\.\d{1,15})*$/;
 /** Such a watch would be silent until the clock has reached its cursor. */
 const AHEAD = refuse(status.OUT_OF_RANGE, "Expected a cursor of this history, but it lies in the future: watch again without 'after'");
 
-/** Watches share equal questions about the same news. One that was asked before the news might lack its changes. */
-const questions = new SharedWaits<Page<'runs'> | Refusal>();
+/** Watches share equal queries about the same news. One that was asked before the news might lack its changes. */
+const queries = new SharedWaits<Page<'runs'> | Refusal>();
 
 export async function watchRuns(
   { filter: given, after, withRemovals }: WatchRunsRequest,
@@ -242,7 +242,7 @@ class Watch {
       const askedMs = clock.monotonicMs();
       const search = { filter, sort: [{ field: 'changeDate' }], page: { limit: PAGE_SIZE, after } } as const;
       const name = JSON.stringify([this.#viewer, partition, search]);
-      const page = await questions.join(this.#last, name, () => this.#history.searchIn(partition, search), this.#reader.signal);
+      const page = await queries.join(this.#last, name, () => this.#history.searchIn(partition, search), this.#reader.signal);
       if (page === undefined) break;
       if (isProblem<Refusal>(page)) return page;
       this.#lookMs += clock.monotonicMs() - askedMs;

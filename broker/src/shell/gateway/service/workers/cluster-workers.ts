@@ -1,4 +1,4 @@
-/** Answers questions about workers for a whole cluster, by asking each of its brokers and gateways. */
+/** Answers queries about workers for a whole cluster, by asking each of its brokers and gateways. */
 import type { ConnectedWorker, JobDelivery } from '@millrace/proto/v1/workers';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../../cluster/peers/peer-requests.ts';

@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobsByPhase } from '../../../../summaries/job-counts.ts';
-import type { QuestionOptions, QuestionProblem, ReadModel, Statistics } from '../../../downstream/read-model/queries.ts';
+import type { QueryOptions, QueryProblem, ReadModel, Statistics } from '../../../downstream/read-model/queries.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { QueryRpc } from '../context/query-rpc.ts';
 import type { Requester } from '../context/submit.ts';
@@ -24,10 +24,10 @@ type Demand = Pick<JobCounts, 'waiting' | 'running'>;
 type TypeDemand = Demand & { readonly type: string; readonly queues: readonly Statistics['jobQueues']['item'][] };
 
 /** Returns the open jobs of each type, tenant and process. An empty `type` stands for all. */
-export async function countJobs(readModel: ReadModel | undefined, type: string, options: QuestionOptions): Promise<JobCounts[] | Refusal> {
+export async function countJobs(readModel: ReadModel | undefined, type: string, options: QueryOptions): Promise<JobCounts[] | Refusal> {
   if (readModel === undefined) return NO_HISTORY;
   const found = await readModel.statistics('jobs', { ...(type !== '' && { type }), withLeases: true }, options);
-  if (isProblem<QuestionProblem>(found)) return refusalOfQuery(found);
+  if (isProblem<QueryProblem>(found)) return refusalOfQuery(found);
   const counts = found.items.map((group) => ({ type: group.type, tenantId: group.tenantId, ...jobsByPhase(group) }));
   return counts.filter((one) => JOB_COUNTS.some((name) => one[name] > 0));
 }
@@ -62,7 +62,7 @@ async function backlogOfCluster(
   for (const [type, whole] of ofTypes) {
     const about = { type, tenantId: request.tenantId || undefined };
     const found = hasQueueLimit && !limited.has(type) ? await context.readModel?.()?.statistics('jobQueues', about, scope) : undefined;
-    types.push({ ...whole, type, queues: found === undefined || isProblem<QuestionProblem>(found) ? [] : found.items });
+    types.push({ ...whole, type, queues: found === undefined || isProblem<QueryProblem>(found) ? [] : found.items });
   }
   let backlog = 0;
   for (const [name, { waiting, running }] of byLimit(types, limited)) {

@@ -18,7 +18,7 @@ import type { GatewayContext } from '../../context/gateway-context.ts';
 import { type LeaderRemovalReport, progressOf, type RemovalAnswer, type RemovalOrder } from '../../context/removal-progress.ts';
 import { InstanceDrain } from './instance-drain.ts';
 
-/** Time between two looks at the partitions, and between two questions to a history that is not empty, in milliseconds. */
+/** Time between two looks at the partitions, and between two queries to a history that is not empty, in milliseconds. */
 const LOOK_MS = 500;
 const HISTORY_LOOK_MS = 60_000;
 const REPORT_MS_MAX = 2_000;

@@ -218,7 +218,7 @@ final class MemoryJournal {
     return open.keySet().stream().filter(id -> fits.test(open.get(id))).toList();
   }
 
-  /** Whether the run has got further since the last question, which renews its attempts. */
+  /** Whether the run has got further since the last call, which renews its attempts. */
   boolean takeProgress() {
     var had = hasProgress;
     hasProgress = false;

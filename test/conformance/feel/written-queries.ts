@@ -2,7 +2,7 @@
  * Expressions written by hand for the newest FEEL engine: what has changed since the engine of
  * Zeebe 8.6, and tests as in decision tables.
  */
-import type { Question } from './random-expression.ts';
+import type { Query } from './random-expression.ts';
 
 const variables = { x: 5, s: 'abc', xs: [1, 2, 3], c: { a: 1, b: { c: 2 } }, n: null, d: 1.5, at: '2026-12-17T15:30:00.431Z[UTC]' };
 
@@ -100,7 +100,7 @@ const cells: readonly (readonly [string, unknown])[] = [
   ['> "a", 6', 5],
 ];
 
-export const writtenQuestions: readonly Question[] = [
+export const writtenQueries: readonly Query[] = [
   ...expressions
     .trim()
     .split('\n')
