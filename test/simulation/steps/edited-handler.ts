@@ -3,7 +3,7 @@ import type { Variables } from '../../../workers/src/job/job.ts';
 import type { DurableContext, RunningStep } from '../../../workers/src/steps/steps.ts';
 import { pause, type Timing } from '../../../workers/src/time/timing.ts';
 import type { Action, EditedProgram, Version } from './edited-program.ts';
-import { deedOf, EffectLedger, failuresOf } from './effect-ledger.ts';
+import { EffectLedger, effectIdOf, failuresOf } from './effect-ledger.ts';
 import { FIRST_SLEEP } from './sim-gateway.ts';
 
 export class EditedHandler extends EffectLedger {
@@ -40,11 +40,11 @@ export class EditedHandler extends EffectLedger {
 
   async #act(ctx: DurableContext, action: Action, item: number): Promise<unknown> {
     const { name, kind, attempts } = action;
-    const deed = deedOf(action, item);
+    const effectId = effectIdOf(action, item);
     const key = this.#program.hasKeys ? { key: item } : undefined;
-    const expect = (result: unknown): void => this.noteResult(deed, result);
-    const step = (options = {}) => ctx.step(name, (running) => this.#try(action, deed, running), { ...key, ...options }).then(expect);
-    const fallback = () => ctx.step(`${name} fallback`, () => this.giveUp(deed), key);
+    const expect = (result: unknown): void => this.noteResult(effectId, result);
+    const step = (options = {}) => ctx.step(name, (running) => this.#try(action, effectId, running), { ...key, ...options }).then(expect);
+    const fallback = () => ctx.step(`${name} fallback`, () => this.giveUp(effectId), key);
     switch (kind) {
       case 'sleep':
         return ctx.sleep(name, 50, key);
@@ -53,7 +53,7 @@ export class EditedHandler extends EffectLedger {
       case 'both':
         return Promise.all([ctx.sleep(`${name} beside`, 50, key), step()]);
       case 'call':
-        return expect((await ctx.call(name, { process: 'child-process' }, { deed }, key))['deed']);
+        return expect((await ctx.call(name, { process: 'child-process' }, { effectId }, key))['effectId']);
       case 'cleaned up':
         try {
           return await step();
@@ -67,8 +67,8 @@ export class EditedHandler extends EffectLedger {
     }
   }
 
-  async #try(action: Action, deed: string, { id, signal }: RunningStep): Promise<string> {
-    if (this.noteTry(deed, id) > failuresOf(action, deed)) return this.commit(deed);
+  async #try(action: Action, effectId: string, { id, signal }: RunningStep): Promise<string> {
+    if (this.noteTry(effectId, id) > failuresOf(action, effectId)) return this.commit(effectId);
     if (action.kind !== 'slow') throw new Error('declined');
     await pause(this.#timing, 1_000, signal);
     return 'a try that has timed out';

@@ -44,7 +44,7 @@ export async function runEditedSeed(seed: number): Promise<Outcome> {
       if (deployed < program.edits.length && random.integer(4) === 0) deployed += 1;
       return handler.run(version, variables, ctx, mayCrash);
     })
-    .task<{ deed: string }>('child', ({ variables }) => ({ deed: handler.commit(variables.deed) }));
+    .task<{ effectId: string }>('child', ({ variables }) => ({ effectId: handler.commit(variables.effectId) }));
   fleet.at(() => fleet.create('main-process'));
   void Promise.resolve(program.hasOldJournal && gateway.beginOldJournal('main')).then(() => declared.run());
   await clock.runUntil(END_MS, () => failure !== '' || end !== '');

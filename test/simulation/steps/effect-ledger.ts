@@ -3,12 +3,12 @@ import { type Action, type EditedProgram, type Version } from './edited-program.
 import { mix } from './program.ts';
 
 /** What an action does to one item. */
-export const deedOf = ({ effect }: Action, item: number): string => `${effect} of item ${item}`;
+export const effectIdOf = ({ effect }: Action, item: number): string => `${effect} of item ${item}`;
 
 /** How many tries of a step fail before one succeeds. */
-export function failuresOf({ kind }: Action, deed: string): number {
+export function failuresOf({ kind }: Action, effectId: string): number {
   if (kind === 'both') return 0;
-  return mix(deed) % (kind === 'declined' || kind === 'slow' ? 4 : 2);
+  return mix(effectId) % (kind === 'declined' || kind === 'slow' ? 4 : 2);
 }
 
 export class EffectLedger {
@@ -18,8 +18,8 @@ export class EffectLedger {
   /** The handler has acted on the failure of these. */
   readonly #givenUp = new Set<string>();
   readonly #tries = new Map<string, number>();
-  readonly #deedsByKey = new Map<string, string>();
-  readonly #keysByDeed = new Map<string, string>();
+  readonly #effectIdsByKey = new Map<string, string>();
+  readonly #keysByEffectId = new Map<string, string>();
   /** The version that first came to each item. */
   readonly #firstVersions = new Map<number, Version>();
   #version: Version = [];
@@ -42,40 +42,41 @@ export class EffectLedger {
   }
 
   /** The code of a step begins with this idempotency key. Returns the number of the try, from 1. */
-  noteTry(deed: string, id: string): number {
-    const tries = (this.#tries.get(deed) ?? 0) + 1;
-    this.#tries.set(deed, tries);
-    if ((this.#deedsByKey.get(id) ?? deed) !== deed) this.#fail(`${deed} has the idempotency key of ${this.#deedsByKey.get(id)}`);
+  noteTry(effectId: string, id: string): number {
+    const tries = (this.#tries.get(effectId) ?? 0) + 1;
+    this.#tries.set(effectId, tries);
+    if ((this.#effectIdsByKey.get(id) ?? effectId) !== effectId)
+      this.#fail(`${effectId} has the idempotency key of ${this.#effectIdsByKey.get(id)}`);
     // Nothing is known of a step that has only failed, so renaming it gives it another key.
-    if ((this.#keysByDeed.get(deed) ?? id) !== id && !this.#program.edits.includes('renaming'))
-      this.#fail(`${deed} has two idempotency keys`);
-    this.#deedsByKey.set(id, deed);
-    this.#keysByDeed.set(deed, id);
+    if ((this.#keysByEffectId.get(effectId) ?? id) !== id && !this.#program.edits.includes('renaming'))
+      this.#fail(`${effectId} has two idempotency keys`);
+    this.#effectIdsByKey.set(id, effectId);
+    this.#keysByEffectId.set(effectId, id);
     return tries;
   }
 
-  noteResult(deed: string, result: unknown): void {
-    if (result !== deed) this.#wrongResult ??= `${deed} gets the result of ${String(result)}`;
+  noteResult(effectId: string, result: unknown): void {
+    if (result !== effectId) this.#wrongResult ??= `${effectId} gets the result of ${String(result)}`;
   }
 
-  /** The handler acts on the failure of a deed. */
-  giveUp(deed: string): void {
-    this.#givenUp.add(deed);
+  /** The handler acts on the failure of an effect. */
+  giveUp(effectId: string): void {
+    this.#givenUp.add(effectId);
   }
 
   /** An effect happens. */
-  commit(deed: string): string {
+  commit(effectId: string): string {
     if (this.#wrongResult) this.#fail(this.#wrongResult);
-    if (this.#done.has(deed)) this.#fail(`${deed} happens twice`);
-    if (this.#givenUp.has(deed)) this.#fail(`${deed} happens after its fallback`);
+    if (this.#done.has(effectId)) this.#fail(`${effectId} happens twice`);
+    if (this.#givenUp.has(effectId)) this.#fail(`${effectId} happens after its fallback`);
     for (const { items, actions } of this.#version)
       for (const item of items) {
-        const deeds = actions.map((action) => deedOf(action, item));
-        const later = deeds.includes(deed) && deeds.slice(deeds.indexOf(deed) + 1).find((one) => this.#done.has(one));
-        if (later) this.#fail(`${deed} happens in the past, after ${later}`);
+        const effectIds = actions.map((action) => effectIdOf(action, item));
+        const later = effectIds.includes(effectId) && effectIds.slice(effectIds.indexOf(effectId) + 1).find((one) => this.#done.has(one));
+        if (later) this.#fail(`${effectId} happens in the past, after ${later}`);
       }
-    this.#done.add(deed);
-    return deed;
+    this.#done.add(effectId);
+    return effectId;
   }
 
   /** The run has completed. An item needs each effect that the code has had ever since it came to that item. */
@@ -86,8 +87,8 @@ export class EffectLedger {
         for (const action of actions) {
           const wasThere = this.#firstVersions.get(item)?.[index]?.actions.some(({ effect }) => effect === action.effect) ?? true;
           const isDue = wasThere && action.ifPatched !== false && action.kind !== 'sleep' && action.kind !== 'race';
-          const deed = deedOf(action, item);
-          if (isDue && !this.#done.has(deed) && !this.#givenUp.has(deed)) this.#fail(`${deed} is left out`);
+          const effectId = effectIdOf(action, item);
+          if (isDue && !this.#done.has(effectId) && !this.#givenUp.has(effectId)) this.#fail(`${effectId} is left out`);
         }
   }
 }

@@ -24,7 +24,7 @@ export class OrderLedger implements Facts {
   readonly effects = new Map<string, Effect>();
   readonly failures = new Map<string, number>();
   readonly winners = new Map<string, string>();
-  /** The deeds and other operations whose result a handler has got, in that order. */
+  /** The effects and other operations whose result a handler has got, in that order. */
   readonly confirmed = new Set<string>();
   /** The scopes whose handler has returned. */
   readonly returned = new Set<string>();
@@ -34,8 +34,8 @@ export class OrderLedger implements Facts {
   readonly inDoubt = new Set<string>();
   readonly #witness: Witness;
   readonly #jobIds = new Map<string, string>();
-  readonly #deedsByKey = new Map<string, string>();
-  readonly #keysByDeed = new Map<string, string>();
+  readonly #effectIdsByKey = new Map<string, string>();
+  readonly #keysByEffectId = new Map<string, string>();
   /** Those of effects before a fresh start. The bank would take a new effect with one of them for a repeat. */
   readonly #spentKeys = new Set<string>();
   #hasFailed = false;
@@ -58,15 +58,15 @@ export class OrderLedger implements Facts {
     const isNew = (this.#jobIds.get(scope) ?? jobId) !== jobId;
     this.#jobIds.set(scope, jobId);
     if (!isNew || !this.#effectsIn(scope).some(({ name, undoKey }) => undoKey !== undefined || this.inDoubt.has(name))) return;
-    for (const [deed, { key }] of this.effects) if (deed.startsWith(scope)) this.#spentKeys.add(key);
+    for (const [effectId, { key }] of this.effects) if (effectId.startsWith(scope)) this.#spentKeys.add(key);
     this.#witness.mark(scope === '' ? 'fresh starts' : 'fresh starts of children');
     this.forget(scope);
   }
 
   /** All in this scope and below it may happen again. */
   forget(scope: string): void {
-    for (const book of [this.effects, this.failures, this.winners, this.confirmed, this.returned, this.#keysByDeed])
-      for (const deed of book.keys()) if (deed.startsWith(scope)) book.delete(deed);
+    for (const book of [this.effects, this.failures, this.winners, this.confirmed, this.returned, this.#keysByEffectId])
+      for (const effectId of book.keys()) if (effectId.startsWith(scope)) book.delete(effectId);
     if (scope !== '') return;
     this.#hasFailed = false;
     this.inDoubt.clear();
@@ -76,18 +76,18 @@ export class OrderLedger implements Facts {
   /** The code of a step runs. Returns its result, or undefined if it fails. */
   attempt(step: Step, scope: string, key: string, given: number): number | undefined {
     const { fail, tell } = this.#witness;
-    const deed = scope + step.name;
-    this.#checkKey(deed, key);
-    if (this.confirmed.has(deed) || this.effects.get(deed)?.undoKey) fail(`the finished step ${deed} runs again`);
-    const failures = this.failures.get(deed) ?? 0;
+    const effectId = scope + step.name;
+    this.#checkKey(effectId, key);
+    if (this.confirmed.has(effectId) || this.effects.get(effectId)?.undoKey) fail(`the finished step ${effectId} runs again`);
+    const failures = this.failures.get(effectId) ?? 0;
     const fails = step.mode === 'flaky' ? failures === 0 : step.mode !== 'works' && !this.isRepaired;
-    tell(`${deed} ${fails ? 'fails' : 'happens'} with the key ${key}`);
+    tell(`${effectId} ${fails ? 'fails' : 'happens'} with the key ${key}`);
     if (!fails) {
-      if (!this.effects.has(deed)) this.effects.set(deed, { scope, name: step.name, key, given, hasUndo: step.undo !== undefined });
-      return resultOfStep(deed, given);
+      if (!this.effects.has(effectId)) this.effects.set(effectId, { scope, name: step.name, key, given, hasUndo: step.undo !== undefined });
+      return resultOfStep(effectId, given);
     }
-    this.failures.set(deed, failures + 1);
-    if (failures >= attemptsOf(step) + this.interruptions) fail(`${deed} is tried ${failures + 1} times`);
+    this.failures.set(effectId, failures + 1);
+    if (failures >= attemptsOf(step) + this.interruptions) fail(`${effectId} is tried ${failures + 1} times`);
     return undefined;
   }
 
@@ -118,19 +118,19 @@ export class OrderLedger implements Facts {
   /** The undo of a step runs. Returns whether it succeeds. */
   undo(step: Step, scope: string, key: string, result: unknown): boolean {
     const { fail, tell, mark } = this.#witness;
-    const deed = scope + step.name;
-    const effect = this.effects.get(deed);
-    this.#checkKey(`${deed} (undo)`, key);
-    if (scope === '' && !this.mayUndo) fail(`${deed} is undone, but no step has failed and nobody has canceled`);
-    if (effect === undefined || result !== resultOfStep(deed, effect.given)) fail(`the undo of ${deed} gets the result ${result}`);
+    const effectId = scope + step.name;
+    const effect = this.effects.get(effectId);
+    this.#checkKey(`${effectId} (undo)`, key);
+    if (scope === '' && !this.mayUndo) fail(`${effectId} is undone, but no step has failed and nobody has canceled`);
+    if (effect === undefined || result !== resultOfStep(effectId, effect.given)) fail(`the undo of ${effectId} gets the result ${result}`);
     const order = [...this.confirmed];
-    const later = this.#dueIn(scope).find(({ name }) => order.includes(deed) && order.indexOf(scope + name) > order.indexOf(deed));
-    if (later) fail(`${deed} is undone before ${later.name}`);
-    if (step.undo === 'flaky' && !this.failures.has(`${deed} (undo)`)) {
-      this.failures.set(`${deed} (undo)`, 1);
+    const later = this.#dueIn(scope).find(({ name }) => order.includes(effectId) && order.indexOf(scope + name) > order.indexOf(effectId));
+    if (later) fail(`${effectId} is undone before ${later.name}`);
+    if (step.undo === 'flaky' && !this.failures.has(`${effectId} (undo)`)) {
+      this.failures.set(`${effectId} (undo)`, 1);
       return false;
     }
-    tell(`${deed} is undone`);
+    tell(`${effectId} is undone`);
     mark('undos');
     if (effect) effect.undoKey = key;
     return true;
@@ -155,14 +155,15 @@ export class OrderLedger implements Facts {
     return this.#effectsIn(scope).filter(({ hasUndo, undoKey }) => hasUndo && undoKey === undefined);
   }
 
-  #checkKey(deed: string, key: string): void {
+  #checkKey(effectId: string, key: string): void {
     const { fail } = this.#witness;
-    if (this.#spentKeys.has(key)) fail(`${deed} has the idempotency key of an effect before the fresh start`);
-    if ((this.#deedsByKey.get(key) ?? deed) !== deed) fail(`${deed} has the idempotency key of ${this.#deedsByKey.get(key)}`);
-    if ((this.#keysByDeed.get(deed) ?? key) !== key)
-      fail(`${deed} ${this.effects.has(deed) ? 'happens twice' : 'has two idempotency keys'}`);
-    this.#deedsByKey.set(key, deed);
-    this.#keysByDeed.set(deed, key);
+    if (this.#spentKeys.has(key)) fail(`${effectId} has the idempotency key of an effect before the fresh start`);
+    if ((this.#effectIdsByKey.get(key) ?? effectId) !== effectId)
+      fail(`${effectId} has the idempotency key of ${this.#effectIdsByKey.get(key)}`);
+    if ((this.#keysByEffectId.get(effectId) ?? key) !== key)
+      fail(`${effectId} ${this.effects.has(effectId) ? 'happens twice' : 'has two idempotency keys'}`);
+    this.#effectIdsByKey.set(key, effectId);
+    this.#keysByEffectId.set(effectId, key);
   }
 }
 

@@ -11,10 +11,10 @@ export interface Effect {
   undoKey?: string;
 }
 
-/** What was not up to the handler. A deed is the scope of a step with its name. */
+/** What was not up to the handler. An effect id is the scope of a step with its name. */
 export interface Facts {
   readonly effects: ReadonlyMap<string, Effect>;
-  /** The failed tries of each deed. */
+  /** The failed tries of each effect. */
   readonly failures: ReadonlyMap<string, number>;
   readonly winners: ReadonlyMap<string, string>;
 }
@@ -25,13 +25,13 @@ export type Ending = { readonly result: unknown } | 'threw' | 'cut short';
 /** A shared one would keep all runs in memory. */
 const never = (): Promise<never> => new Promise(() => {});
 
-export const resultOfStep = (deed: string, given: number): number => mix(deed, given);
+export const resultOfStep = (effectId: string, given: number): number => mix(effectId, given);
 
 /** A step succeeds if its effect has happened, throws if it has only failed, and otherwise never ends. */
 export class OrdinaryRun {
   readonly #facts: Facts;
   readonly #applied: readonly string[];
-  /** What each deed was given. */
+  /** What each effect was given. */
   readonly #reached = new Map<string, number>();
   #end: Exclude<Ending, 'cut short'> | undefined;
 
@@ -47,13 +47,13 @@ export class OrdinaryRun {
 
   /** Must be called when no promise is left to settle. */
   differences(ending: Ending): string[] {
-    const differences = [...this.#facts.effects].flatMap(([deed, { given }]) => {
-      if (!this.#reached.has(deed)) return `${deed} happens, but not in ordinary code`;
-      return this.#reached.get(deed) === given ? [] : `${deed} happens at another point than in ordinary code`;
+    const differences = [...this.#facts.effects].flatMap(([effectId, { given }]) => {
+      if (!this.#reached.has(effectId)) return `${effectId} happens, but not in ordinary code`;
+      return this.#reached.get(effectId) === given ? [] : `${effectId} happens at another point than in ordinary code`;
     });
     const [own, other] = [this.#end, ending].map((end) => JSON.stringify(end));
     if (ending === 'cut short' || own === other) return differences;
-    const lacking = [...this.#reached.keys()].filter((deed) => !this.#facts.effects.has(deed));
+    const lacking = [...this.#reached.keys()].filter((effectId) => !this.#facts.effects.has(effectId));
     return [...differences, `the run ends with ${other}, but ordinary code ${own ? `with ${own}` : `goes on with ${lacking.join()}`}`];
   }
 
@@ -79,10 +79,10 @@ export class OrdinaryRun {
     };
   }
 
-  async #step(deed: string, given: number): Promise<number> {
-    this.#reached.set(deed, given);
-    if (this.#facts.effects.has(deed)) return resultOfStep(deed, given);
-    if (this.#facts.failures.has(deed)) throw new Error(`${deed} has failed`);
+  async #step(effectId: string, given: number): Promise<number> {
+    this.#reached.set(effectId, given);
+    if (this.#facts.effects.has(effectId)) return resultOfStep(effectId, given);
+    if (this.#facts.failures.has(effectId)) throw new Error(`${effectId} has failed`);
     return never();
   }
 

@@ -9,14 +9,14 @@ import { type Patch, patchId } from './order-program.ts';
 type Entry = Extract<AnyRecord, { valueType: 'JOURNAL_ENTRY' }>['value'];
 
 /** Something that a worker has begun for the job of the order. `atMs` is on the clock of the records. */
-export interface Deed {
+export interface WorkerAction {
   readonly jobKey: number;
   readonly worker: string;
   readonly atMs: number;
 }
 
 /** The code of a step has begun. `isLoser`: it was aborted while its attempt went on. */
-export type Try = Deed & { readonly name: string; isLoser: boolean };
+export type Try = WorkerAction & { readonly name: string; isLoser: boolean };
 
 /** What a handler does. With `race`, the name is the label of a function in that race. A release that lacks the call has no `answer`. */
 export type Moment =
@@ -24,9 +24,9 @@ export type Moment =
   | { readonly kind: 'races'; readonly race: string }
   | { readonly kind: 'passes'; readonly patch: Patch; readonly stage: string; answer?: boolean };
 
-export type Execution = Deed & { readonly moments: Moment[] };
+export type Execution = WorkerAction & { readonly moments: Moment[] };
 
-interface Delivery extends Deed {
+interface Delivery extends WorkerAction {
   /** The settled and open entries that it came with. */
   readonly entries: readonly Entry[];
   /** The names of the steps that have got an entry during it. */
@@ -118,7 +118,7 @@ class History {
     return [...this.#entries.values()].filter((entry) => entry.jobKey === jobKey && entry.order >= 0 && entry.form !== 'CHILD');
   }
 
-  deliveryOf({ jobKey, worker, atMs }: Deed): Delivery | undefined {
+  deliveryOf({ jobKey, worker, atMs }: WorkerAction): Delivery | undefined {
     return this.deliveries.findLast((one) => one.jobKey === jobKey && one.worker === worker && one.atMs <= atMs);
   }
 
@@ -132,8 +132,8 @@ class History {
     const isEvent = record.recordType === 'EVENT';
     if (record.valueType === 'JOB_BATCH' && isEvent)
       for (const jobKey of record.value.jobKeys.filter((key) => jobKeys.has(key))) {
-        const deed = { jobKey, worker: record.value.worker, atMs: record.timestampMs };
-        this.#open = { ...deed, entries: this.entriesOf(jobKey), recorded: [], isInterrupted: false };
+        const action = { jobKey, worker: record.value.worker, atMs: record.timestampMs };
+        this.#open = { ...action, entries: this.entriesOf(jobKey), recorded: [], isInterrupted: false };
         this.deliveries.push(this.#open);
         this.#course.push(this.#open);
       }

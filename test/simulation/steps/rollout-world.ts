@@ -181,9 +181,9 @@ class Rollout {
   /** Tells the order where an execution stands, and how its worker ends it. */
   #watch(order: OrderOperator, job: Job<OrderInput>, ofAttempt: AbortSignal): Pick<Host, 'note' | 'onTry'> {
     const isOwn = job.variables.scope === '';
-    const deed = () => ({ jobKey: counterOfKey(BigInt(job.key)), worker: job.worker, atMs: Date.now() });
+    const action = () => ({ jobKey: counterOfKey(BigInt(job.key)), worker: job.worker, atMs: Date.now() });
     const moments: Moment[] = [];
-    if (isOwn) order.patches.executions.push({ ...deed(), moments });
+    if (isOwn) order.patches.executions.push({ ...action(), moments });
     ofAttempt.addEventListener('abort', () => {
       const { why, message } = ofAttempt.reason as Error & { readonly why?: string };
       if (why !== 'timeout' && why !== 'closing') return;
@@ -195,7 +195,7 @@ class Rollout {
     return {
       note: (moment) => void moments.push(moment),
       onTry: (name, signal) => {
-        const begun = { ...deed(), name, isLoser: false };
+        const begun = { ...action(), name, isLoser: false };
         if (isOwn) order.patches.tries.push(begun);
         signal.addEventListener('abort', () => (begun.isLoser = !ofAttempt.aborted));
       },

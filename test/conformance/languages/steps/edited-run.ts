@@ -8,7 +8,7 @@ import {
   type EditedProgram,
   type Version,
 } from '../../../simulation/steps/edited-program.ts';
-import { deedOf, EffectLedger, failuresOf } from '../../../simulation/steps/effect-ledger.ts';
+import { EffectLedger, effectIdOf, failuresOf } from '../../../simulation/steps/effect-ledger.ts';
 import { type Answer, type EffectServer, noAnswer } from './effect-server.ts';
 import { isFinal, PlannedRun, standingOf } from './planned-run.ts';
 import { CHILD_TYPE, type Stage } from './stage.ts';
@@ -21,7 +21,7 @@ const SHORT_MS = 20;
 const NEVER_MS = 3_600_000;
 /** Each conformance worker has it in the error of a crash. */
 const CRASH_TEXT = 'asked to';
-const DEED = /e\d+ of item \d+/g;
+const EFFECT_ID = /e\d+ of item \d+/g;
 
 export interface EditedEnd {
   readonly faults: readonly string[];
@@ -45,7 +45,7 @@ const isUnfit = (run: Run): boolean => standingOf(run) === 'handed back' && !run
 
 /** What the loops of a version do, in order. */
 const tasksOf = (loops: Version) =>
-  loops.flatMap(({ items, actions }) => items.flatMap((item) => actions.map((action) => ({ action, deed: deedOf(action, item) }))));
+  loops.flatMap(({ items, actions }) => items.flatMap((item) => actions.map((action) => ({ action, effectId: effectIdOf(action, item) }))));
 
 class EditedRun {
   readonly #seed: number;
@@ -67,7 +67,7 @@ class EditedRun {
     this.#ledger = new EffectLedger(this.#program, (problem) => (this.#fault ??= problem));
     this.#server = stage.effects;
     const worker = stage.workerOf(command, {});
-    this.#run = new PlannedRun(stage, worker, (deed) => this.#commit(deed));
+    this.#run = new PlannedRun(stage, worker, (effectId) => this.#commit(effectId));
     this.#versionOfLastEffect = this.#version;
   }
 
@@ -104,7 +104,7 @@ class EditedRun {
           const plain = this.#actionOf(action, item);
           const branches = action.ifPatched ? [[plain], []] : [[], [plain]];
           const patched = { op: 'patched', name: action.effect, branches, key: String(item) };
-          const crash = deedOf(action, item) === crashAfter ? [{ op: 'probe', url: this.#server.add(() => this.#crash()) }] : [];
+          const crash = effectIdOf(action, item) === crashAfter ? [{ op: 'probe', url: this.#server.add(() => this.#crash()) }] : [];
           return [action.ifPatched === undefined ? plain : patched, ...crash];
         }),
       );
@@ -118,7 +118,7 @@ class EditedRun {
     const tasks = tasksOf(version);
     const at = this.#random.integer(2 * tasks.length + 1);
     const isAfterRace = tasks.slice(0, at + 1).some(({ action }) => action.kind === 'race');
-    return this.#crashes < CRASHES_MAX && !isAfterRace ? tasks[at]?.deed : undefined;
+    return this.#crashes < CRASHES_MAX && !isAfterRace ? tasks[at]?.effectId : undefined;
   }
 
   #crash(): Answer {
@@ -136,16 +136,16 @@ class EditedRun {
 
   #actionOf(action: Action, item: number): object {
     const { name, kind, attempts } = action;
-    const deed = deedOf(action, item);
+    const effectId = effectIdOf(action, item);
     const key = this.#program.hasKeys ? { key: String(item) } : {};
     // A slow step hangs in each try or in none, so that the load of the machine decides nothing.
-    const hangs = kind === 'slow' && failuresOf(action, deed) > 1;
-    const step = { op: 'step', name, ...key, url: this.#server.add((id) => this.#try(action, deed, id, hangs)) };
+    const hangs = kind === 'slow' && failuresOf(action, effectId) > 1;
+    const step = { op: 'step', name, ...key, url: this.#server.add((id) => this.#try(action, effectId, id, hangs)) };
     const sleep = { op: 'sleep', name, ms: SHORT_MS, ...key };
     const after = (suffix: string, effect?: () => void) => {
       const url = this.#server.add(() => {
         effect?.();
-        return { status: 200, body: deed };
+        return { status: 200, body: effectId };
       });
       return [{ ...step, name: `${name} ${suffix}`, url }];
     };
@@ -157,34 +157,34 @@ class EditedRun {
       case 'both':
         return { op: 'ctxAll', branches: [[{ ...sleep, name: `${name} beside` }], [step]] };
       case 'call':
-        return { op: 'call', name, ...key, job: CHILD_TYPE, variables: { name: deed } };
+        return { op: 'call', name, ...key, job: CHILD_TYPE, variables: { name: effectId } };
       case 'cleaned up':
         return { op: 'finally', branches: [[step], after('clean-up')] };
       case 'step':
         return step;
       default: {
         const tried = { ...step, attempts, backoffMs: SHORT_MS, ...(kind === 'slow' && { timeoutMs: hangs ? SHORT_MS : NEVER_MS }) };
-        return { op: 'catch', branches: [[tried], after('fallback', () => this.#ledger.giveUp(deed))] };
+        return { op: 'catch', branches: [[tried], after('fallback', () => this.#ledger.giveUp(effectId))] };
       }
     }
   }
 
-  #try(action: Action, deed: string, id: string, hangs: boolean): Answer | Promise<Answer> {
-    const tries = this.#ledger.noteTry(deed, id);
+  #try(action: Action, effectId: string, id: string, hangs: boolean): Answer | Promise<Answer> {
+    const tries = this.#ledger.noteTry(effectId, id);
     if (hangs) return noAnswer();
-    return tries > failuresOf(action, deed) ? { status: 200, body: this.#commit(deed) } : { status: 503 };
+    return tries > failuresOf(action, effectId) ? { status: 200, body: this.#commit(effectId) } : { status: 503 };
   }
 
-  #commit(deed: string): string {
-    this.#reach(deed);
-    return this.#ledger.commit(deed);
+  #commit(effectId: string): string {
+    this.#reach(effectId);
+    return this.#ledger.commit(effectId);
   }
 
-  /** Only effects are seen. So the items up to this deed, or all, count as reached by the oldest version that can have done so. */
+  /** Only effects are seen. So the items up to this effect, or all, count as reached by the oldest version that can have done so. */
   #reach(last?: string): void {
     for (const { item, actions } of this.#version.flatMap((loop) => loop.items.map((one) => ({ ...loop, item: one })))) {
       this.#ledger.reach(item, this.#versionOfLastEffect);
-      if (actions.some((action) => deedOf(action, item) === last)) break;
+      if (actions.some((action) => effectIdOf(action, item) === last)) break;
     }
     this.#versionOfLastEffect = this.#version;
   }
@@ -200,10 +200,10 @@ class EditedRun {
   /** A loop that began at a checkpoint has only its last values. */
   #noteResults(loops: Version, values: readonly unknown[]): void {
     const tasks = tasksOf(loops);
-    for (const [index, { action, deed }] of tasks.slice(tasks.length - values.length).entries()) {
+    for (const [index, { action, effectId }] of tasks.slice(tasks.length - values.length).entries()) {
       const text = JSON.stringify(values[index]);
       const hasNone = action.kind === 'sleep' || action.kind === 'race' || (action.ifPatched !== undefined && text === '[]');
-      if (!hasNone) this.#ledger.noteResult(deed, text.match(DEED)?.join() ?? text);
+      if (!hasNone) this.#ledger.noteResult(effectId, text.match(EFFECT_ID)?.join() ?? text);
     }
   }
 }

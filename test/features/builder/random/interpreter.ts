@@ -68,22 +68,22 @@ export interface Wait {
 }
 
 /** A step of a block that has begun, and what there is to undo of it. */
-interface Deed {
+interface Compensable {
   readonly id: string;
-  readonly inner: Deed[];
+  readonly inner: Compensable[];
   /** Set when the step completes, and cleared when it is undone. */
   undo: Block | undefined;
   isOver(): boolean;
 }
 
 /** Takes the compensation handlers of steps that are over. */
-function takeUndos(deeds: readonly Deed[]): Block[] {
-  return deeds
-    .filter((deed) => deed.isOver())
-    .flatMap((deed) => {
-      const { undo } = deed;
-      deed.undo = undefined;
-      return [...(undo ? [undo] : []), ...takeUndos(deed.inner)];
+function takeUndos(compensables: readonly Compensable[]): Block[] {
+  return compensables
+    .filter((compensable) => compensable.isOver())
+    .flatMap((compensable) => {
+      const { undo } = compensable;
+      compensable.undo = undefined;
+      return [...(undo ? [undo] : []), ...takeUndos(compensable.inner)];
     });
 }
 
@@ -108,8 +108,8 @@ interface Context {
   /** Whatever waits under one of these is cancelled when it is aborted. */
   readonly signals: readonly AbortSignal[];
   /** The steps of the block, and in an event sub-process those of the block around it. */
-  readonly deeds: Deed[];
-  readonly outerDeeds: readonly Deed[];
+  readonly compensables: Compensable[];
+  readonly outerCompensables: readonly Compensable[];
   /** Runs a block beside this one. The process or sub-process waits for it. */
   readonly detach: (block: Block, context: Context) => void;
 }
@@ -133,7 +133,7 @@ export class Interpreter {
 
   constructor(program: Block, variables: Variables) {
     const scope = new Scope(Object.entries(variables));
-    const context = { scope, path: '', signals: [], deeds: [], outerDeeds: [], detach: () => {} };
+    const context = { scope, path: '', signals: [], compensables: [], outerCompensables: [], detach: () => {} };
     void this.#group(program, context).then(() => (this.result = Object.fromEntries(scope.own)));
   }
 
@@ -169,7 +169,8 @@ export class Interpreter {
   async #group(block: Block, outer: Context): Promise<void> {
     const [inner, cancel] = cancellable(outer);
     const handlers = block.filter((statement) => statement.kind === 'eventSubProcess');
-    const react = ({ body }: Handler, context: Context) => this.#group(body, { ...context, deeds: [], outerDeeds: outer.deeds });
+    const react = ({ body }: Handler, context: Context) =>
+      this.#group(body, { ...context, compensables: [], outerCompensables: outer.compensables });
     const ending = new Promise<Handler | undefined>((resolve, reject) => {
       let open = 0;
       const fail = (error: Error) => {
@@ -193,8 +194,8 @@ export class Interpreter {
   }
 
   async #compensate(activity: string | undefined, context: Context): Promise<void> {
-    const deeds = [...context.deeds, ...context.outerDeeds].filter(({ id }) => (activity ?? id) === id);
-    await Promise.all(takeUndos(deeds).map((undo) => this.#group(undo, { ...context, deeds: [], outerDeeds: [] })));
+    const compensables = [...context.compensables, ...context.outerCompensables].filter(({ id }) => (activity ?? id) === id);
+    await Promise.all(takeUndos(compensables).map((undo) => this.#group(undo, { ...context, compensables: [], outerCompensables: [] })));
   }
 
   /** Returns false if the path has ended. */
@@ -249,13 +250,18 @@ export class Interpreter {
   async #guarded(statement: Extract<Statement, { handlers: unknown }>, context: Context): Promise<boolean> {
     const [inner, cancel] = cancellable(context);
     const { handlers } = statement;
-    const deed: Deed = { id: statement.id, inner: [], undo: undefined, isOver: () => inner.signals.some(({ aborted }) => aborted) };
-    context.deeds.push(deed);
+    const compensable: Compensable = {
+      id: statement.id,
+      inner: [],
+      undo: undefined,
+      isOver: () => inner.signals.some(({ aborted }) => aborted),
+    };
+    context.compensables.push(compensable);
     const events = handlers
       .filter(({ on }) => on !== 'error')
       .map((handler) => this.#listen(handler, inner, () => context.detach(handler.body, context)));
-    const work = this.#work(statement.id, statement, { ...inner, deeds: deed.inner, outerDeeds: [] }).then(
-      () => void (deed.undo = statement.undo),
+    const work = this.#work(statement.id, statement, { ...inner, compensables: compensable.inner, outerCompensables: [] }).then(
+      () => void (compensable.undo = statement.undo),
       (error: unknown) => {
         const handler = catcherOf(handlers, error);
         if (handler === undefined || !(error instanceof Thrown)) throw error;
@@ -291,7 +297,7 @@ export class Interpreter {
     }
     if (work.kind === 'subProcess') return this.#group(work.body, context);
     const called = new Scope(scope.all());
-    await this.#group(work.body, { ...context, scope: called, deeds: [], path: `${context.path}${id}/` });
+    await this.#group(work.body, { ...context, scope: called, compensables: [], path: `${context.path}${id}/` });
     for (const name of called.assigned) scope.assign(name, called.own.get(name));
   }
 
@@ -309,7 +315,7 @@ export class Interpreter {
       const own = new Map<string, unknown>([['loopCounter', index + 1]]).set(element, item);
       const scope = new Scope(own, shared ? context.scope : before, shared);
       if (!shared) scope.onAssigned = writeThrough;
-      await this.#group(body, { ...context, scope, deeds: [], path: `${context.path}${id}#${index + 1}/` });
+      await this.#group(body, { ...context, scope, compensables: [], path: `${context.path}${id}#${index + 1}/` });
       return output && evaluate(output.element, scope.all());
     };
     const outputs: unknown[] = [];

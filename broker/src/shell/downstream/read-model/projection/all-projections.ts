@@ -4,7 +4,7 @@ import { ReusingBatchReader } from '../../../../core/protocol/batch-codec.ts';
 import { eventNumber, eventNumberOf, hasCaller } from '../../../../core/protocol/record-codec.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import type { PackedRecords } from '../../../partition/replica/records/packed-records.ts';
-import { projectDeed } from './audit-entries.ts';
+import { projectAuditEntry } from './audit-entries.ts';
 import { batchOperations } from './batch-operations.ts';
 import { noteConditions, noteStackTrace } from './causes.ts';
 import { decisionRequirements, decisions, evaluations, forms, processes, resources } from './definitions.ts';
@@ -130,6 +130,6 @@ export function project(tables: Tables, { bytes, start }: PackedRecords, isSnaps
     const event = eventNumberOf(bytes, reader.start);
     const run = event < 0 ? undefined : projectionOf.get(event);
     if (run !== undefined) run(tables, reader.record() as never);
-    else if (event < 0 && hasCaller(bytes, reader.start)) projectDeed(tables, reader.record());
+    else if (event < 0 && hasCaller(bytes, reader.start)) projectAuditEntry(tables, reader.record());
   }
 }

@@ -30,13 +30,15 @@ function isRepeated(rejection: AnyRecord): boolean {
 }
 
 /** Projects a command of a person, or its rejection. */
-export function projectDeed(tables: Tables, record: AnyRecord): void {
+export function projectAuditEntry(tables: Tables, record: AnyRecord): void {
   const { position, sourcePosition, recordType, rejectionReason, actor, valueType, intent, timestampMs } = record;
   if (recordType === 'COMMAND_REJECTION')
-    return isRepeated(record) ? tables.deeds.delete(sourcePosition) : tables.deeds.change(sourcePosition, { refusal: rejectionReason });
+    return isRepeated(record)
+      ? tables.auditEntries.delete(sourcePosition)
+      : tables.auditEntries.change(sourcePosition, { refusal: rejectionReason });
   // Only the tenants of the command are known.
   if (actor === undefined || isQuery(record)) return;
-  tables.deed(position, {
+  tables.addAuditEntry(position, {
     key: position,
     actor,
     value_type: valueType,
@@ -50,5 +52,5 @@ export function projectDeed(tables: Tables, record: AnyRecord): void {
 
 /** The command of a person has created an instance. */
 export function instanceCreated(tables: Tables, { sourcePosition, value }: RecordOf<'PROCESS_INSTANCE_CREATION'>): void {
-  if (tables.isDeed(sourcePosition)) tables.deeds.change(sourcePosition, { instance: value.processInstanceKey });
+  if (tables.isAuditEntry(sourcePosition)) tables.auditEntries.change(sourcePosition, { instance: value.processInstanceKey });
 }

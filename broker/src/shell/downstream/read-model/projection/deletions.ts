@@ -33,7 +33,7 @@ export const historyDeletions: Projection<'HISTORY_DELETION'> = {
   },
   ERASED(tables, { value: { erasedMessages, erasedRefusals, erasedItems, erasedEvaluations, rewritesHistory } }) {
     for (const key of erasedMessages) tables.messages.delete(key);
-    for (const position of erasedRefusals) tables.deeds.change(position, { refusal: ERASED });
+    for (const position of erasedRefusals) tables.auditEntries.change(position, { refusal: ERASED });
     if (erasedItems.length > 0) tables.addFor((dialect) => forgetItems(dialect, erasedItems));
     if (erasedEvaluations.length > 0)
       tables.addFor((dialect) => [

@@ -73,7 +73,7 @@ export interface Creation {
 }
 
 /** Commands of people that can still create an instance. People give few, and each is answered within seconds. */
-const DEEDS_MAX = 1_000;
+const AUDITED_POSITIONS_MAX = 1_000;
 
 /** Limit of the creations that are in memory. */
 const CREATIONS_MAX = 1_000;
@@ -162,7 +162,8 @@ export class Tables {
     own: ['key', 'item', 'instance', 'ended'],
     common: ['operation', 'state', 'error'],
   });
-  readonly deeds = new RowBuffer<Row>('deed', {
+  // Released histories call the table `deed`.
+  readonly auditEntries = new RowBuffer<Row>('deed', {
     own: ['key', 'target', 'instance', 'at', 'refusal'],
     common: ['actor', 'value_type', 'intent'],
   });
@@ -179,7 +180,7 @@ export class Tables {
    */
   readonly #creations = new Map<number, Creation>();
   /** Positions of the latest commands of people. */
-  readonly #deeds = new Set<number>();
+  readonly #auditedPositions = new Set<number>();
   /** When active element instances of earlier transactions began. The others are in the database. */
   readonly #starts = new Map<number, number>();
   /** Instances that have ended since the last write. */
@@ -302,16 +303,16 @@ export class Tables {
   }
 
   /** A person has given a command. */
-  deed(position: number, row: Row): void {
-    this.deeds.create(position, row);
-    this.#deeds.add(position);
-    const [oldest] = this.#deeds;
-    if (this.#deeds.size > DEEDS_MAX && oldest !== undefined) this.#deeds.delete(oldest);
+  addAuditEntry(position: number, row: Row): void {
+    this.auditEntries.create(position, row);
+    this.#auditedPositions.add(position);
+    const [oldest] = this.#auditedPositions;
+    if (this.#auditedPositions.size > AUDITED_POSITIONS_MAX && oldest !== undefined) this.#auditedPositions.delete(oldest);
   }
 
   /** Whether a person has given the command at this position, not long ago. */
-  isDeed(position: number): boolean {
-    return this.#deeds.has(position);
+  isAuditEntry(position: number): boolean {
+    return this.#auditedPositions.has(position);
   }
 
   instanceEnded(key: number): void {

@@ -107,7 +107,7 @@ function ofInstance(table: string, definition = 'x.definition'): { from: string;
 /** A subscription of an element has the definition of its instance. */
 const DEFINITION_OF_SUBSCRIPTION = 'coalesce(x.definition, i.definition)';
 /** A command names its instance, or something in it. */
-const INSTANCE_OF_DEED = 'coalesce(x.instance, n.instance, j.instance, u.instance, e.instance, p.key)';
+const INSTANCE_OF_AUDIT_ENTRY = 'coalesce(x.instance, n.instance, j.instance, u.instance, e.instance, p.key)';
 const NAME_OF_ELEMENT = 'LEFT JOIN element_name n ON n.definition = x.definition AND n.element = x.element';
 
 export const sources: { readonly [C in CollectionName]: Source<C> } = {
@@ -283,7 +283,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
   actions: {
     from: `deed x LEFT JOIN incident n ON n.key = x.target LEFT JOIN job j ON j.key = x.target LEFT JOIN user_task u ON u.key = x.target
       LEFT JOIN element e ON e.key = x.target LEFT JOIN instance p ON p.key = x.target
-      LEFT JOIN instance i ON i.key = ${INSTANCE_OF_DEED} LEFT JOIN definition d ON d.key = i.definition`,
+      LEFT JOIN instance i ON i.key = ${INSTANCE_OF_AUDIT_ENTRY} LEFT JOIN definition d ON d.key = i.definition`,
     key: 'x.key',
     tenant: 'd.tenant',
     columns: {
@@ -292,7 +292,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       valueType: 'x.value_type',
       intent: 'x.intent',
       time: 'x.at',
-      processInstanceKey: INSTANCE_OF_DEED,
+      processInstanceKey: INSTANCE_OF_AUDIT_ENTRY,
       processDefinitionId: 'd.process',
       businessId: 'i.business',
       refusal: 'x.refusal',
