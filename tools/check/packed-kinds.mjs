@@ -26,8 +26,8 @@ const IN_ONE_PACKAGE = {
  */
 export function strayFileProblems({ folder, paths }) {
   const kinds = [...IN_EVERY_PACKAGE, ...(IN_ONE_PACKAGE[folder] ?? [])];
-  const cure = 'Delete it, exclude it in "files" of package.json, or add its kind to tools/check/packed-kinds.mjs';
+  const remedy = 'Delete it, exclude it in "files" of package.json, or add its kind to tools/check/packed-kinds.mjs';
   return paths
     .filter((path) => !kinds.some((kind) => kind.test(path)))
-    .map((path) => `Expected only known kinds of files in a package, but ${folder}/${path} is packed. ${cure}`);
+    .map((path) => `Expected only known kinds of files in a package, but ${folder}/${path} is packed. ${remedy}`);
 }

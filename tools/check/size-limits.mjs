@@ -49,6 +49,6 @@ export async function sizeProblems() {
 function check(name, bytes) {
   const bytesMax = bytesMaxOf(ACCEPTED_KILOBYTES[name] ?? 0);
   console.log(`${name}: ${Math.ceil(bytes / 1_000)} kB minified, at most ${bytesMax / 1_000}`);
-  const cure = 'If the growth is intended, enter the new size in tools/check/size-limits.mjs. Do not shorten code to fit';
-  return bytes <= bytesMax ? [] : [`${name}: expected at most ${bytesMax} bytes of minified code, but it has ${bytes}. ${cure}`];
+  const remedy = 'If the growth is intended, enter the new size in tools/check/size-limits.mjs. Do not shorten code to fit';
+  return bytes <= bytesMax ? [] : [`${name}: expected at most ${bytesMax} bytes of minified code, but it has ${bytes}. ${remedy}`];
 }

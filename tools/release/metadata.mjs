@@ -16,8 +16,8 @@ export function repositoryAt(given) {
   const url = given?.replace(/(\.git)?\/?$/, '');
   if (url !== undefined && /^https:\/\/[\w.-]+(:\d+)?(\/[\w.~-]+)+$/.test(url))
     return { url, sources: `${url}/blob/v${version}`, issues: `${url}/issues` };
-  const cure = 'Pass --repository https://HOST/OWNER/NAME, or set MILLRACE_REPOSITORY';
-  throw new Error(`Expected the public URL of the repository, but ${given ? 'it has another form' : 'there is none'}. ${cure}`);
+  const remedy = 'Pass --repository https://HOST/OWNER/NAME, or set MILLRACE_REPOSITORY';
+  throw new Error(`Expected the public URL of the repository, but ${given ? 'it has another form' : 'there is none'}. ${remedy}`);
 }
 
 /**

@@ -48,7 +48,7 @@ test('a process may run only one of the workers of a base', async () => {
   expect(reports).toEqual([]);
 });
 
-test('a worker whose only task was dropped is refused with the cure', () => {
+test('a worker whose only task was dropped is refused with the remedy', () => {
   const empty = setUp().declare();
   empty.task('a', handler);
   expect(() => empty.run()).toThrow('chain the calls');

@@ -7,15 +7,16 @@ const START_MS_MAX = 3_000;
 /** Additions to one builder that are remembered, and named in one warning. */
 const UNUSED_MAX = 100;
 
-export const CHAIN_CURE = 'task, batch and use return a new builder: chain the calls, or write builder = builder.task(...)';
+export const CHAIN_REMEDY = 'task, batch and use return a new builder: chain the calls, or write builder = builder.task(...)';
 
 let hasRun = false;
 let warnAtExit: (() => void) | undefined;
 
 /** Warns if the process runs out of work before any worker has run. One that runs a worker may leave others unused. */
-export function expectRun(unused: string, cure: string, log: Logger): void {
+export function expectRun(unused: string, remedy: string, log: Logger): void {
   if (hasRun || warnAtExit) return;
-  warnAtExit = () => log.warn(`the process ends, and no worker has run. ${cure}`, { code: 'worker-declaration-unused', unused: [unused] });
+  warnAtExit = () =>
+    log.warn(`the process ends, and no worker has run. ${remedy}`, { code: 'worker-declaration-unused', unused: [unused] });
   process.once('beforeExit', warnAtExit);
 }
 
@@ -77,6 +78,6 @@ export class Declaration {
     for (const one of found) if (found.length < UNUSED_MAX) found.push(...one.#unused);
     if (found.length === 0) return;
     const unused = found.slice(0, UNUSED_MAX).map((one) => one.#addition);
-    this.#worker?.log.warn(`declared, but part of no running worker. ${CHAIN_CURE}`, { code: 'worker-declaration-unused', unused });
+    this.#worker?.log.warn(`declared, but part of no running worker. ${CHAIN_REMEDY}`, { code: 'worker-declaration-unused', unused });
   }
 }

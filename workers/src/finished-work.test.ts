@@ -197,12 +197,12 @@ test('a code or message that is no text reaches the broker as one', () => {
 test.each([
   ['a sleep', (ctx: Context) => ctx.sleep('rest', 1.8e12), 'new Date(time)'],
   ['a delay', (ctx: Context) => ctx.call('child', { job: 'child' }, {}, { delay: 1.8e12 }), "'at'"],
-])('a timestamp as %s is refused', async (_, handler, cure) => {
+])('a timestamp as %s is refused', async (_, handler, remedy) => {
   const { timing, gateway, start, commands } = setUp();
   start({}, handler);
   gateway.add('pay');
   await timing.advance(1_000);
-  expect(commands()).toMatchObject([{ kind: 'fail', retries: -1, message: expect.stringContaining(cure) }]);
+  expect(commands()).toMatchObject([{ kind: 'fail', retries: -1, message: expect.stringContaining(remedy) }]);
 });
 
 test('a job with the key of a running one and another id does not get its result', async () => {

@@ -52,7 +52,7 @@ test.each([
   expect([codes(), commands()]).toEqual([expected, ['complete', 'complete', 'complete']]);
 });
 
-test('jobs that wait in zip for a lease are reported with the cure', async () => {
+test('jobs that wait in zip for a lease are reported with the remedy', async () => {
   const { runPipeline, warnings } = setUp();
   await runPipeline(zipWith(NEVER), 4_000);
   expect(warnings).toMatchObject([0, 1, 2].map(() => ({ code: 'worker-job-unsettled', problem: expect.stringContaining('holdJobs') })));

@@ -2,7 +2,7 @@
 import type { JobDefinition } from '@millrace/client';
 import { checkEdition, checkNames } from '@millrace/client/internal';
 import { checkCount, checkNumber } from './check-number.ts';
-import { CHAIN_CURE, Declaration, expectRun, noteRun } from './declaration.ts';
+import { CHAIN_REMEDY, Declaration, expectRun, noteRun } from './declaration.ts';
 import { type AcceptedBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
 import { definedOptions, definitionCheck } from './execution/definition-check.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
@@ -148,7 +148,7 @@ function builder<C extends object>(
     },
     run() {
       noteRun();
-      if (tasks.length === 0) throw new RangeError(`Expected a worker with at least one task, but it has none. ${CHAIN_CURE}`);
+      if (tasks.length === 0) throw new RangeError(`Expected a worker with at least one task, but it has none. ${CHAIN_REMEDY}`);
       return runWorker(
         options,
         tasks.map((task) => task.create()),

@@ -83,7 +83,7 @@ test('a header that is no count, a checkpoint that is no object, and a missing t
   expect(await worker.call(AttemptsService.handOverJob, { ...job, leaseToken: '' })).toBe('INVALID_ARGUMENT');
 });
 
-test("the count of lost leases outlasts a restart, and 'millrace retry' cures the incident", { timeout }, async () => {
+test("the count of lost leases outlasts a restart, and 'millrace retry' fixes the incident", { timeout }, async () => {
   const own = new Fleet(inProcess());
   onTestFinished(() => own.stop());
   const broker = await own.addCluster();

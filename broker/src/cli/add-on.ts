@@ -71,8 +71,8 @@ export async function loadAddOn<Exports>(name: string): Promise<Exports> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND' || !message.includes(`'${name}'`)) throw error;
-    const cure = `Install it as you installed @millrace/broker: by name, or with npm install PATH/${name.slice(1).replace('/', '-')}-${brokerVersion}.tgz (see docs/guide/installing.md)`;
-    throw new Error(`This command needs the package ${name}, which is not installed.\n${cure}`, { cause: error });
+    const remedy = `Install it as you installed @millrace/broker: by name, or with npm install PATH/${name.slice(1).replace('/', '-')}-${brokerVersion}.tgz (see docs/guide/installing.md)`;
+    throw new Error(`This command needs the package ${name}, which is not installed.\n${remedy}`, { cause: error });
   }
 }
 

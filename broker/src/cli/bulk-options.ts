@@ -16,8 +16,10 @@ export function guardFlags(command: Command): void {
       expectValue(option, value);
       first ??= value;
       if (option.variadic || value === first) return;
-      const cure = option.flags.endsWith('<list>') ? 'give it once, with commas between the values' : 'run the command once for each value';
-      throw new UsageError(`${option.long} is given more than once: ${cure}`);
+      const remedy = option.flags.endsWith('<list>')
+        ? 'give it once, with commas between the values'
+        : 'run the command once for each value';
+      throw new UsageError(`${option.long} is given more than once: ${remedy}`);
     });
   }
 }

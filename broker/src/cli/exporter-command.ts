@@ -7,7 +7,7 @@ import { printTable } from './output.ts';
 
 /** Longest wait for the answer, in milliseconds. A broker waits for the others for up to 10 s. */
 const ANSWER_MS_MAX = 15_000;
-const CURE = 'name its management port with --management. It is 9600 by default, and the broker prints it at its start';
+const REMEDY = 'name its management port with --management. It is 9600 by default, and the broker prints it at its start';
 
 interface Answer {
   readonly error?: string;
@@ -34,11 +34,11 @@ export async function runExporterCommand({ management, name, action, json }: Exp
     name === undefined ? 'GET' : 'POST',
     url,
     ANSWER_MS_MAX,
-    `no broker answers at ${url.host}: ${CURE}`,
+    `no broker answers at ${url.host}: ${REMEDY}`,
   );
   const answer = (await response.json().catch(() => null)) as Answer | null;
   if (typeof answer?.error === 'string') throw new Error(answer.error);
-  if (answer?.brokers === undefined) throw new Error(`${url.host} is not the management port of a broker: ${CURE}`);
+  if (answer?.brokers === undefined) throw new Error(`${url.host} is not the management port of a broker: ${REMEDY}`);
   if (json) process.stdout.write(`${JSON.stringify(answer)}\n`);
   else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], exporterRows(answer.brokers));
 }

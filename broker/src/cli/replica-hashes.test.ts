@@ -26,7 +26,7 @@ test('equal replicas are equal, also when they reach a position one after the ot
   expect(describeComparison(found)).toBe('partition 2: all replicas are equal at position 9');
 });
 
-test('a replica that differs is named, with the cure', async () => {
+test('a replica that differs is named, with the remedy', async () => {
   const found = await compare({ 0: ['9:b'], 1: ['9:wrong'], 2: ['9:b'] });
   expect(found.differing).toEqual([1]);
   expect(describeComparison(found)).toContain('broker 1 differs at position 9');

@@ -60,7 +60,7 @@ export async function printStatus(
   const stopped = Array.from({ length: topology.partitionsCount }, (_, index) => index + 1).filter((id) => !led.has(id));
   if (stopped.length > 0)
     process.stderr.write(
-      `without a healthy leader, so they take no new work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state, stopped)}\n`,
+      `without a healthy leader, so they take no new work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : remedyFor(state, stopped)}\n`,
     );
   const faults = faultsOf(state);
   for (const line of [...faults, ...warningsOf(state)]) printError(line);
@@ -88,7 +88,7 @@ function warningsOf(state: ClusterState | undefined): readonly string[] {
 }
 
 /** What to do about partitions without a leader. */
-function cureFor({ clusterSize, brokers }: ClusterState, stopped: readonly number[]): string {
+function remedyFor({ clusterSize, brokers }: ClusterState, stopped: readonly number[]): string {
   const leaders = brokers.flatMap(({ alive, replicas }) => (alive ? replicas.filter(({ role }) => role === 'leader') : []));
   if (stopped.every((id) => leaders.some((leader) => leader.partitionId === id && leader.health === 'unhealthy')))
     return 'Their leaders run, and name the cause, such as a full disk';

@@ -1,4 +1,4 @@
-/** What `millrace status` reports about members of partitions, clocks and exporters: one line for each fault, with its cure. */
+/** What `millrace status` reports about members of partitions, clocks and exporters: one line for each fault, with its remedy. */
 import type { ClusterState } from '@millrace/client';
 
 type Brokers = Pick<ClusterState, 'brokers'>;

@@ -36,8 +36,8 @@ export async function withClient<T>(
       error.details.connect === 'timedOut'
         ? 'If a broker runs there, it may stand still, for example because its disk hangs. Check it'
         : 'Start a broker there';
-    const cure = `${there}, or name one that runs with --address or MILLRACE_ADDRESS. Several are separated by commas`;
-    throw new Error(`${error.message}\n${cure}`, { cause: error });
+    const remedy = `${there}, or name one that runs with --address or MILLRACE_ADDRESS. Several are separated by commas`;
+    throw new Error(`${error.message}\n${remedy}`, { cause: error });
   } finally {
     await client.close();
   }

@@ -49,7 +49,7 @@ func TestStepWithoutLeaseTokenIsRefused(t *testing.T) {
 		b.deliver(8, "")
 		b.expect(0, "complete fail0")
 		if !strings.Contains(b.lines.String(), "Use a Millrace broker") {
-			t.Errorf("expected the cure, but got %s", b.lines.String())
+			t.Errorf("expected the remedy, but got %s", b.lines.String())
 		}
 	})
 }

@@ -19,7 +19,7 @@ const (
 var sourceProblems = [...]string{sourceOpening: "opening", sourceRefused: "refused", sourceUnsupported: "unsupported"}
 
 // Health returns nil while the worker runs and the cluster serves each job type that is not paused. Otherwise it says why not.
-// It makes no call. Use it for readiness, not for liveness: a restart does not cure a cluster that is down.
+// It makes no call. Use it for readiness, not for liveness: a restart does not fix a cluster that is down.
 func (w *Worker) Health() error {
 	w.mu.Lock()
 	s := w.session

@@ -388,16 +388,16 @@ func (r *execution) unaccounted(keys []entryKey, thrown error) error {
 		// Open entries come last.
 		return cmp.Or(cmp.Compare(uint(r.journal.position(a)), uint(r.journal.position(b))), cmp.Compare(a.name, b.name))
 	})
-	key, cure := keys[max(0, slices.IndexFunc(keys, isPatch))], "guard the change with worker.Patched"
+	key, remedy := keys[max(0, slices.IndexFunc(keys, isPatch))], "guard the change with worker.Patched"
 	missing := key.String()
 	if isPatch(key) {
-		missing, cure = fmt.Sprintf("the patch %q", strings.TrimPrefix(key.name, patchPrefix)), "keep the call as worker.DeprecatePatch"
+		missing, remedy = fmt.Sprintf("the patch %q", strings.TrimPrefix(key.name, patchPrefix)), "keep the call as worker.DeprecatePatch"
 	} else if r.journal.held.codec == nil && strings.HasPrefix(key.name, "<sealed>") {
-		cure = "give the client the option Codec"
+		remedy = "give the client the option Codec"
 	} else if r.old != nil {
-		cure += ". A loop that begins at a checkpoint must begin at its first item instead"
+		remedy += ". A loop that begins at a checkpoint must begin at its first item instead"
 	}
-	text := fmt.Sprintf("the journal has %s, which the handler does not ask for. Run a worker with the code that wrote it, or %s", missing, cure)
+	text := fmt.Sprintf("the journal has %s, which the handler does not ask for. Run a worker with the code that wrote it, or %s", missing, remedy)
 	if thrown != nil {
 		text += ". The handler has failed: " + thrown.Error()
 	}

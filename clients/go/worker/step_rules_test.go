@@ -224,8 +224,8 @@ func testRefusedForms(r *rig) {
 	}
 	never := r.stepping("never", nil)
 	forms := []struct {
-		cure string
-		call func(context.Context) error
+		remedy string
+		call   func(context.Context) error
 	}{
 		{"worker.All", func(ctx context.Context) error { return group(ctx, never) }},
 		{"out of the step", inside(never)},
@@ -254,7 +254,7 @@ func testRefusedForms(r *rig) {
 		options := millrace.JobOptions{OnExhausted: millrace.ExhaustedFail}
 		job, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Variables: values{"Index": index}, Options: options})
 		r.must(err)
-		r.expectIncident(job.Key, form.cure)
+		r.expectIncident(job.Key, form.remedy)
 	}
 	r.equal([]int{r.count("<never>"), r.count("<undo")}, []int{0, 0})
 }

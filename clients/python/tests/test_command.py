@@ -127,7 +127,7 @@ async def test_a_child_that_a_handler_forks_is_not_aborted(
 
 
 @pytest.mark.parametrize(
-    ("words", "cure"),
+    ("words", "remedy"),
     [
         (["absent.jobs"], "Run this in its project"),
         (["jobs.py"], "such as shop.jobs"),
@@ -137,10 +137,13 @@ async def test_a_child_that_a_handler_forks_is_not_aborted(
         (["json", "--health-address", "8001"], "0.0.0.0:8001"),
     ],
 )
-def test_wrong_arguments_name_the_cure(
-    words: list[str], cure: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+def test_wrong_arguments_name_the_remedy(
+    words: list[str],
+    remedy: str,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
 ) -> None:
     monkeypatch.setattr(sys, "argv", ["millrace", "worker", *words])
     with pytest.raises(SystemExit, match="2"):
         _main()
-    assert cure in capsys.readouterr().err
+    assert remedy in capsys.readouterr().err

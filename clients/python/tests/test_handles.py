@@ -78,7 +78,7 @@ async def test_a_call_in_run_handler_has_its_declared_type() -> None:
         assert result == repr([value, value])
 
 
-async def test_errors_have_cause_and_cure(broker: TestBroker) -> None:
+async def test_errors_have_cause_and_remedy(broker: TestBroker) -> None:
     definition: Any = JobDefinition("a")
     text: Any = "4"
     with pytest.raises(MillraceError, match=r"JobDefinition is no text.*`type`"):

@@ -106,7 +106,7 @@ print(names - before)
     assert output(broker, "import contextlib" + FORKING + program) == ["set()"]
 
 
-async def test_the_child_of_a_running_worker_is_told_the_cure(
+async def test_the_child_of_a_running_worker_is_told_the_remedy(
     broker: TestBroker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The fork handlers of gRPC can abort such a child before it runs any code.

@@ -438,14 +438,14 @@ async def test_a_restart_begins_a_journal_of_the_current_format(old: OldRun) -> 
 
 async def test_a_check_reports_what_a_new_run_is_refused_for(old: OldRun) -> None:
     async def handler(job: Job[Any]) -> None:
-        has_keys = is_cured and await job.patched("keys", key="all")
+        has_keys = is_fixed and await job.patched("keys", key="all")
         for item in "abc":
             await job.step("pay", old.effect, key=item if has_keys else None)
 
     await old.begin(step("pay"), step("pay", 2))
-    is_cured = False
+    is_fixed = False
     (departure,) = (await check_replay(old.client, old.type, handler)).departures
     assert "a new one would stop. The run has used the name 'pay' before" in departure.problem
-    is_cured = True
+    is_fixed = True
     check = await check_replay(old.client, old.type, handler)
     assert (check.checked, check.departures, old.keys) == (1, (), [])

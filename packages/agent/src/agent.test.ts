@@ -114,7 +114,7 @@ describe('tools', () => {
   });
 
   test.each(['', '<zeebe:adHoc outputCollection="toolCallResults" outputElement="=toolCallResult" />'])(
-    'whose results cannot be matched are an incident with the cure: %s',
+    'whose results cannot be matched are an incident with the remedy: %s',
     async (collection) => {
       const run = await shop.start(agent({ model: scriptedModel([find]) }), { collection });
       expect((await run.history()).incidents).toMatchObject([{ message: expect.stringContaining(COLLECTION) }]);

@@ -144,7 +144,7 @@ describe('a request that is too long', () => {
     [500, 'ollama: context length exceeded for llama3'],
     [429, 'Request too large for gpt-4o on tokens per min'],
     [413, 'Payload'],
-  ])('is an incident with the cure if only the prompt is left: %i %s', async (status, text) => {
+  ])('is an incident with the remedy if only the prompt is left: %i %s', async (status, text) => {
     const failed = await once(await inTurn(refused(status, text)));
     expect(failed).toMatchObject({ retries: 0, message: expect.stringContaining(`${text}. The window cannot be shorter`) });
   });

@@ -23,7 +23,7 @@ test('the whole suite, which most use without agents, installs beside any versio
   expect(peersOf('packages/agent/package.json')).toEqual({ ai: '>=6 <8' });
 });
 
-test('an older version is refused with the cure', async () => {
+test('an older version is refused with the remedy', async () => {
   vi.resetModules();
   vi.doMock('ai', () => ({}));
   const { agent } = await import('./agent.ts');

@@ -132,10 +132,10 @@ function afterError(job: Job, plan: Plan, context: AgentContext, error: unknown,
   if (kind === 'too-long') {
     const smaller = withSmallerWindow(context, plan);
     if (smaller !== undefined) return again(job, smaller, `The window is shortened. ${message}`);
-    // Whatever cures this may leave room for the whole window.
+    // Whatever fixes this may leave room for the whole window.
     const { windowTokens: _, ...unlimited } = context;
-    const cure = 'The window cannot be shorter. Shorten instructions, prompt or tools, lower maxOutputTokens, or use a larger model';
-    return incident(job, unlimited, `${message}. ${cure}`);
+    const remedy = 'The window cannot be shorter. Shorten instructions, prompt or tools, lower maxOutputTokens, or use a larger model';
+    return incident(job, unlimited, `${message}. ${remedy}`);
   }
   return kind === 'final' || kind === 'thinking'
     ? incident(job, context, message)

@@ -6,7 +6,7 @@ interface Handler {
   readonly id: string;
   /** The step of that block which has the handler or contains it. */
   readonly activity: string;
-  /** Why a `compensate` of that block cannot run it, and the cure. */
+  /** Why a `compensate` of that block cannot run it, and the remedy. */
   readonly obstacle?: string;
 }
 

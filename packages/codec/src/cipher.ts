@@ -26,7 +26,7 @@ export function decrypt(content: Buffer, key: Uint8Array, seal: Seal): Buffer {
     cipher.final();
     return payload;
   } catch (cause) {
-    const cure = 'The value was changed, or sealed with another key store';
-    throw new CodecError('damaged', `The key '${seal.key}' of the subject '${seal.subject}' does not open the value. ${cure}`, { cause });
+    const remedy = 'The value was changed, or sealed with another key store';
+    throw new CodecError('damaged', `The key '${seal.key}' of the subject '${seal.subject}' does not open the value. ${remedy}`, { cause });
   }
 }

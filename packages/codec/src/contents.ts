@@ -70,8 +70,8 @@ export class Contents {
   async #load(id: string, { size, sha256 }: Fields): Promise<Buffer> {
     const content = await askStoreWithRetries('object', () => this.#objectStore().get(id));
     if (content === undefined) {
-      const cure = 'Give all clients and workers the same store, restore the object, or set the variable anew';
-      throw new CodecError('object-missing', `Expected the object ${id} in the store, but it is missing. ${cure}`);
+      const remedy = 'Give all clients and workers the same store, restore the object, or set the variable anew';
+      throw new CodecError('object-missing', `Expected the object ${id} in the store, but it is missing. ${remedy}`);
     }
     if (content.length !== size || digestOf(content) !== sha256)
       throw new CodecError('damaged', `The object ${id} is not the one that was stored. Restore it, or set the variable anew`);
@@ -89,8 +89,8 @@ export class Contents {
   async #key(subject: string, id: string): Promise<Uint8Array> {
     const key = this.#keys.get(`${id}:${subject}`) ?? (await askStoreWithRetries('key', () => this.#keyStore().get(subject, id)));
     if (key === undefined) {
-      const cure = 'Give all clients and workers the same key store, or restore the key';
-      throw new CodecError('key-missing', `Expected the key '${id}' of the subject '${subject}', but it is missing. ${cure}`);
+      const remedy = 'Give all clients and workers the same key store, or restore the key';
+      throw new CodecError('key-missing', `Expected the key '${id}' of the subject '${subject}', but it is missing. ${remedy}`);
     }
     this.#keys.set(`${id}:${subject}`, key);
     return key;

@@ -169,7 +169,7 @@ class SubjectFolder {
   }
 
   #deleted(): CodecError {
-    const cure = 'Its values cannot be read or written any more. Cancel the instance, or use a new subject';
-    return new CodecError('key-deleted', `The keys of the subject '${this.#subject}' were deleted. ${cure}`);
+    const remedy = 'Its values cannot be read or written any more. Cancel the instance, or use a new subject';
+    return new CodecError('key-deleted', `The keys of the subject '${this.#subject}' were deleted. ${remedy}`);
   }
 }

@@ -24,12 +24,12 @@ export function checkKeys(
   refuses: boolean,
   place = 'an id, key, tag, code or message name',
 ): void {
-  const cure = 'Use an id that is no secret, such as the subject';
+  const remedy = 'Use an id that is no secret, such as the subject';
   for (const key of keys) {
     const name = secrets.nameIn(key);
     if (name !== undefined && refuses)
-      throw new CodecError('malformed', `Expected no sealed value in ${place}, which stays plain, but found that of '${name}'. ${cure}`);
+      throw new CodecError('malformed', `Expected no sealed value in ${place}, which stays plain, but found that of '${name}'. ${remedy}`);
     if (name !== undefined || secrets.areIn(key))
-      warnOnce('MILLRACE_CODEC_PLAIN_NAME', `The broker stores ${place} in plain, and it seems to have a sealed value. ${cure}`);
+      warnOnce('MILLRACE_CODEC_PLAIN_NAME', `The broker stores ${place} in plain, and it seems to have a sealed value. ${remedy}`);
   }
 }

@@ -47,8 +47,8 @@ class StoredValue {
 /** Each use but passing it on throws, so that it is never taken for an empty value. */
 export function standInFor(reference: Reference, name: string): unknown {
   const refuse = (): never => {
-    const cure = "Use 'await load(value)' of @millrace/codec, or name the variable in the task's 'fetch' or 'input'";
-    throw new CodecError('not-loaded', `The value of '${name}' is in the object store, and was not loaded. ${cure}`);
+    const remedy = "Use 'await load(value)' of @millrace/codec, or name the variable in the task's 'fetch' or 'input'";
+    throw new CodecError('not-loaded', `The value of '${name}' is in the object store, and was not loaded. ${remedy}`);
   };
   return new Proxy(new StoredValue(reference.fields.size), {
     get(_target, member) {

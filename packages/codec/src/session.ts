@@ -192,7 +192,7 @@ export class Session implements JobCodec {
     });
   }
 
-  /** Whether it is a failure of the codec that no retry can cure. */
+  /** Whether it is a failure of the codec that no retry can fix. */
   isFinal(error: unknown): boolean {
     return CodecError.is(error) && !error.retryable;
   }

@@ -50,8 +50,8 @@ export class Subjects {
   of(name: string, nearest: unknown): string {
     const subject = this.#textOf(nearest) ?? onlyOf(this.#arrived.get(name.toLowerCase())) ?? this.only();
     if (subject !== undefined) return subject;
-    const cure = `Add the variable '${this.#settings.subjectName}' to the same variables`;
-    throw new CodecError('no-subject', `Expected a subject whose key seals '${name}', but there is none. ${cure}`);
+    const remedy = `Add the variable '${this.#settings.subjectName}' to the same variables`;
+    throw new CodecError('no-subject', `Expected a subject whose key seals '${name}', but there is none. ${remedy}`);
   }
 
   /** The subject of the job, unless it has none or several. */
@@ -64,8 +64,8 @@ export class Subjects {
     const [only, own] = [this.only(), this.namedBy(result)];
     const ofJob = only ?? [...this.all()][0];
     if (ofJob !== only && own === undefined && result !== undefined) {
-      const cure = `Return an object with its '${this.#settings.subjectName}'`;
-      warnOnce('MILLRACE_CODEC_UNCLEAR_SUBJECT', `The result of a step in a job for several subjects is sealed for the first. ${cure}`);
+      const remedy = `Return an object with its '${this.#settings.subjectName}'`;
+      warnOnce('MILLRACE_CODEC_UNCLEAR_SUBJECT', `The result of a step in a job for several subjects is sealed for the first. ${remedy}`);
     }
     return ofJob && (own ?? ofJob);
   }

@@ -119,8 +119,8 @@ async function expectOwner(client: Client, store: SweepableStore, own: readonly 
 async function expectNoOutsiders(store: SweepableStore, { isDoomed }: Signs): Promise<void> {
   const holders = (await allMarksOf(store)).filter(isOutside).map((mark) => mark.replace('-', ' '));
   if (holders.length === 0 || !(await hasAny(store, isDoomed))) return;
-  const cure = 'Pass them with --keep (the option keep), or an empty file if none are left';
-  throw refusal(`${holders.join(' and ')} have referred to objects of this store. ${cure}`);
+  const remedy = 'Pass them with --keep (the option keep), or an empty file if none are left';
+  throw refusal(`${holders.join(' and ')} have referred to objects of this store. ${remedy}`);
 }
 
 async function expectInstance(client: Client): Promise<void> {

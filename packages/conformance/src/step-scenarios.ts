@@ -297,7 +297,8 @@ const drain: Scenario = {
 
 const noJournal: Scenario = {
   name: 'steps-no-journal',
-  shows: 'raises an incident that names the cure if the broker has no journal, although the handler catches errors, and runs no more steps',
+  shows:
+    'raises an incident that names the remedy if the broker has no journal, although the handler catches errors, and runs no more steps',
   script: {},
   judge: judgeBy(async (harness) => {
     const first = new PlannedJob(harness, [step('first', { caught: true }), step('never')]);

@@ -29,9 +29,9 @@ export function beginRequest(server: URL, proxy: ForwardProxy | undefined, optio
       if (statusCode >= 200 && statusCode < 300)
         return done(null, connect({ socket, host: addressOf(server), servername: nameOf(server) }));
       socket.destroy();
-      const cure = statusCode === 407 ? 'check the user and password in HTTPS_PROXY' : 'allow the host there, or add it to NO_PROXY';
+      const remedy = statusCode === 407 ? 'check the user and password in HTTPS_PROXY' : 'allow the host there, or add it to NO_PROXY';
       return fail(
-        new CallError('CONNECTION_FAILED', `Expected a tunnel from the proxy ${proxy.url.host}, but it answered ${statusCode}: ${cure}`),
+        new CallError('CONNECTION_FAILED', `Expected a tunnel from the proxy ${proxy.url.host}, but it answered ${statusCode}: ${remedy}`),
       );
     });
     asking.end();

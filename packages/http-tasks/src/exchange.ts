@@ -125,8 +125,8 @@ function connectionFailure({ code, name }: NodeJS.ErrnoException, shown: string)
 }
 
 function tooLarge(bytesMax: number): CallError {
-  const cure = 'ask the server for less, or raise --max-response-bytes';
-  return new CallError('RESPONSE_TOO_LARGE', `Expected a response of at most ${bytesMax} bytes, but it has more: ${cure}`);
+  const remedy = 'ask the server for less, or raise --max-response-bytes';
+  return new CallError('RESPONSE_TOO_LARGE', `Expected a response of at most ${bytesMax} bytes, but it has more: ${remedy}`);
 }
 
 /** Some servers compress without being asked. */

@@ -62,10 +62,10 @@ export class JobEnding {
     const decided = decide(strict);
     if (isDeepStrictEqual(strict, lenient) || isDeepStrictEqual(decided, unlessRefused(decide, lenient)))
       return decided ?? this.#failed(failureOf(strict));
-    const cure = `leave it out of the result, or name the secret in the worker's ${PUBLIC_SECRETS} if it need not be hidden`;
+    const remedy = `leave it out of the result, or name the secret in the worker's ${PUBLIC_SECRETS} if it need not be hidden`;
     return this.ofFailure({
       code: 'SECRET_IN_RESPONSE',
-      message: `${message}. Expected a result without secrets, but a value in it equals a short secret of the task, maybe by chance: ${cure}`,
+      message: `${message}. Expected a result without secrets, but a value in it equals a short secret of the task, maybe by chance: ${remedy}`,
       isPermanent: true,
     });
   }

@@ -60,13 +60,13 @@ export class TaskModel {
     for (const input of inputs) {
       const name = foreignSecretIn(this.#variables[input], memberOf(this.#forms, input), namesIn);
       if (name === undefined) continue;
-      const cure =
+      const remedy =
         this.#report === undefined
           ? "only a BPMN task that maps 'url' can use secrets, and only with brokers as new as this worker"
           : `if it is meant, write {{secrets.${name}}} as a text in the mapping of '${input}', outside of functions and of an if whose other branch is a variable. If not, remove it from the variable`;
       throw new CallError(
         'SECRET_NOT_ALLOWED',
-        `Expected secrets only from the model, but ${name} in '${input}' can come from data: ${cure}`,
+        `Expected secrets only from the model, but ${name} in '${input}' can come from data: ${remedy}`,
       );
     }
   }

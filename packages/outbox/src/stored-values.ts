@@ -18,8 +18,8 @@ export async function markStoredValues(variables: string): Promise<void> {
 function warnOnce(): void {
   if (hasWarned) return;
   hasWarned = true;
-  const cure = 'Give each sweep the rows with --keep, or encode them with a codec that only seals.';
-  process.emitWarning(`An outbox row refers to a stored value, and a sweep does not see the table. ${cure}`, {
+  const remedy = 'Give each sweep the rows with --keep, or encode them with a codec that only seals.';
+  process.emitWarning(`An outbox row refers to a stored value, and a sweep does not see the table. ${remedy}`, {
     code: 'MILLRACE_OUTBOX_STORED_VALUE',
   });
 }

@@ -14,8 +14,8 @@ export function withTimeLimit(pool: Queryable, firstLimitMs: number): Queryable 
       let timer: NodeJS.Timeout | undefined;
       const silence = new Promise<never>((_, reject) => {
         timer = setTimeout(() => {
-          const cure = 'Check the network and the locks of the table. With `query_timeout`, a pool of pg closes such a connection';
-          reject(new Error(`Expected an answer of the database within ${limitMs} ms, but none came. ${cure}`));
+          const remedy = 'Check the network and the locks of the table. With `query_timeout`, a pool of pg closes such a connection';
+          reject(new Error(`Expected an answer of the database within ${limitMs} ms, but none came. ${remedy}`));
           limitMs = Math.min(2 * limitMs, LIMIT_MS_MAX);
         }, limitMs);
       });

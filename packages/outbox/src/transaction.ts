@@ -5,7 +5,7 @@
 import { invalid, type Queryable } from './table.ts';
 
 const TRANSACTION_ID = 'pg_current_xact_id()::text AS xid';
-const CURE = 'Pass the object on which your transaction has begun, or set requireTransaction: false if the row should commit at once';
+const REMEDY = 'Pass the object on which your transaction has begun, or set requireTransaction: false if the row should commit at once';
 
 /** Throws INVALID_ARGUMENT for a pool, whose statements take any connection. */
 export function checkIsNoPool(transaction: object, requiresTransaction: boolean): void {
@@ -14,7 +14,7 @@ export function checkIsNoPool(transaction: object, requiresTransaction: boolean)
     throw invalid('Expected the client on which your transaction has begun. A pool would write outside of it: use pool.connect()');
   const { connection } = transaction as { readonly connection?: { readonly manager?: unknown } };
   if (requiresTransaction && ('createQueryRunner' in transaction || connection?.manager === transaction))
-    throw invalid(`Expected the manager of your transaction, but got TypeORM's DataSource or its manager, which is a pool. ${CURE}`);
+    throw invalid(`Expected the manager of your transaction, but got TypeORM's DataSource or its manager, which is a pool. ${REMEDY}`);
 }
 
 /** Runs an INSERT. Outside of a transaction it writes nothing, and throws INVALID_ARGUMENT. */
@@ -24,7 +24,7 @@ export async function insertInTransaction(transaction: Queryable, sql: string, v
   // The statement itself checks, since a caller who does not wait can end the transaction before it.
   const guarded = `${sql} WHERE pg_current_xact_id()::text = $${values.length + 1} RETURNING ${TRANSACTION_ID}`;
   if (idOf(await transaction.query(guarded, [...values, id])) !== id)
-    throw invalid(`Expected a transaction, but PostgreSQL is in none. ${CURE}`);
+    throw invalid(`Expected a transaction, but PostgreSQL is in none. ${REMEDY}`);
 }
 
 function idOf({ rows }: { readonly rows: readonly unknown[] }): string | undefined {

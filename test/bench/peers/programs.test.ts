@@ -17,7 +17,7 @@ afterEach(() => {
   rmSync(cache, { recursive: true, force: true });
 });
 
-it('names a missing command and the cure', () => {
+it('names a missing command and the remedy', () => {
   expect(() => requireCommand('no-such-command', 'install it')).toThrow(/command no-such-command.*install it/);
   expect(() => requireCommand('node', 'install it')).not.toThrow();
 });

@@ -17,9 +17,9 @@ export async function fetchedOnce(name: string, fetch: (folder: string) => Promi
   return folder;
 }
 
-/** Throws if a command is not installed. `cure`: how to get it. */
-export function requireCommand(command: string, cure: string): void {
+/** Throws if a command is not installed. `remedy`: how to get it. */
+export function requireCommand(command: string, remedy: string): void {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
   if (!folders.some((folder) => existsSync(join(folder, command))))
-    throw new Error(`Expected the command ${command}, but it is not on the PATH: ${cure}`);
+    throw new Error(`Expected the command ${command}, but it is not on the PATH: ${remedy}`);
 }

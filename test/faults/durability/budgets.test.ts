@@ -1,4 +1,4 @@
-/** A partition with little memory or a small disk pages out, refuses in time, accepts the cures, and recovers. */
+/** A partition with little memory or a small disk pages out, refuses in time, accepts the remedies, and recovers. */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Table } from '../../../broker/src/core/engine/state/table.ts';
@@ -303,7 +303,7 @@ test('large calls wait when they have used up a part of the reserve, and steps a
   expect(await refusedAt(16)).toEqual([true, false, false, false]);
 });
 
-test('the disk keeps room to compact the store, accepts the cures, and takes work again when the store has shrunk', async () => {
+test('the disk keeps room to compact the store, accepts the remedies, and takes work again when the store has shrunk', async () => {
   const { partition, pile } = await start(newRemains(32 * MIB));
   await pile(20, create);
   const files = { tableBytes: 28 * MIB, temporaryBytes: () => 0 };
@@ -315,7 +315,7 @@ test('the disk keeps room to compact the store, accepts the cures, and takes wor
   await partition.pass(6_000);
   expect(await partition.submit(create(0))).toMatchObject({ kind: 'exhausted', reason: expect.stringContaining('--keep-free-percent') });
   expect(await pile(1, () => commandOf('SCHEDULE', 'SET', { scheduleId: 'new' }))).toBe(0);
-  const cures = [
+  const remedies = [
     commandOf('BATCH_OPERATION', 'CREATE'),
     commandOf('HISTORY_DELETION', 'DELETE'),
     commandOf('INCIDENT', 'RESOLVE'),
@@ -323,7 +323,7 @@ test('the disk keeps room to compact the store, accepts the cures, and takes wor
     commandOf('SUSPENSION', 'RESUME'),
     commandOf('INSTANCE_WATCH', 'WATCH'),
   ];
-  expect(await pile(cures.length, (index) => cures[index] as AnyCommand)).toBe(cures.length);
+  expect(await pile(remedies.length, (index) => remedies[index] as AnyCommand)).toBe(remedies.length);
   // Its copy would not fit yet.
   expect(purge).not.toHaveBeenCalled();
   for (const job of await partition.activate(20, LEASE_MS)) await partition.submit(completeCommand(job), { exempt: true });

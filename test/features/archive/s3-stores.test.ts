@@ -113,8 +113,8 @@ test.each<[Answer, string]>([
   [refusal(503, 'SlowDown'), 'limits the rate'],
   [refusal(500, 'InternalError'), 'has a fault'],
   [[405, '<html><body>A console</body></html>'], 'is the S3 API'],
-])('the answer %j has its own cure', async (answer, cure) => {
-  await expect((await open(() => answer)).store.delete(['a'])).rejects.toThrow(cure);
+])('the answer %j has its own remedy', async (answer, remedy) => {
+  await expect((await open(() => answer)).store.delete(['a'])).rejects.toThrow(remedy);
 });
 
 test('a listing that breaks off is not taken for a whole one', async () => {

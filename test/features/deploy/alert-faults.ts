@@ -24,7 +24,7 @@ export interface AlertFault {
   /** Without the prefix `Millrace`. */
   readonly alerts: readonly string[];
   cause(scene: Scene): unknown;
-  cure(scene: Scene): unknown;
+  remedy(scene: Scene): unknown;
 }
 
 /** Flags of the brokers. Faulty links read the names of members, so they get no TLS. */
@@ -57,55 +57,55 @@ export const alertFaults: readonly AlertFault[] = [
     cause({ cluster: { nodes, links } }) {
       for (const from of nodes) for (const to of nodes) links.cut(String(from), String(to));
     },
-    cure: ({ cluster }) => cluster.links.heal(),
+    remedy: ({ cluster }) => cluster.links.heal(),
   },
   {
     name: 'a follower runs and gets nothing from its leader',
     faulty: 'links',
     alerts: ['ReplicaNotFollowing', 'ReplicasMissing'],
     cause: ({ cluster, leader, follower }) => cluster.links.cut(String(leader), String(follower)),
-    cure: ({ cluster }) => cluster.links.heal(),
+    remedy: ({ cluster }) => cluster.links.heal(),
   },
   {
     name: 'the leader is killed',
     faulty: 'links',
     alerts: ['BrokerDown', 'ReplicaNotFollowing', 'ReplicasMissing'],
     cause: ({ cluster, leader }) => cluster.kill(leader),
-    cure: ({ cluster, leader }) => cluster.startBroker(leader),
+    remedy: ({ cluster, leader }) => cluster.startBroker(leader),
   },
   {
     name: 'the clock of a follower is an hour ahead',
     faulty: 'machines',
     alerts: ['ClockOffset'],
     cause: ({ cluster, follower }) => cluster.setMachineFaults(follower, { clockOffsetMs: 3_600_000 }),
-    cure: ({ cluster, follower }) => cluster.setMachineFaults(follower, {}),
+    remedy: ({ cluster, follower }) => cluster.setMachineFaults(follower, {}),
   },
   {
     name: 'the target of an exporter is down',
     faulty: 'machines',
     alerts: ['ExporterFails'],
     cause: (scene) => exporterSwitches(scene).map((path) => writeFileSync(path, '')),
-    cure: (scene) => exporterSwitches(scene).map((path) => rmSync(path)),
+    remedy: (scene) => exporterSwitches(scene).map((path) => rmSync(path)),
   },
   {
     name: 'the certificate between brokers ends in two days',
     faulty: 'machines',
     alerts: ['CertificateExpires'],
     cause: ({ folder }) => renew(folder, 2),
-    cure: ({ folder }) => renew(folder, 29),
+    remedy: ({ folder }) => renew(folder, 29),
   },
   {
     name: 'the certificate between brokers has ended',
     faulty: 'machines',
     alerts: ['CertificateExpired'],
     cause: ({ folder }) => renew(folder, -1),
-    cure: ({ folder }) => renew(folder, 29),
+    remedy: ({ folder }) => renew(folder, 29),
   },
   {
     name: 'the renewed certificate is an empty file',
     faulty: 'machines',
     alerts: ['FileReloadFails'],
     cause: ({ folder }) => writeFileSync(join(folder, 'broker-cert.pem'), ''),
-    cure: ({ folder }) => renew(folder, 29),
+    remedy: ({ folder }) => renew(folder, 29),
   },
 ];

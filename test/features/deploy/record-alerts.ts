@@ -54,7 +54,7 @@ async function record(fault: AlertFault, cluster: TestCluster, folder: string): 
   const leader = (await cluster.leaderOf(1)) ?? 0;
   const scene: Scene = { cluster, folder, leader, follower: (leader + 1) % addresses.length };
   const scrapes = [await scrape(addresses, folder)];
-  for (const step of ['cause', 'cure'] as const) {
+  for (const step of ['cause', 'remedy'] as const) {
     await fault[step](scene);
     await settle(cluster);
     scrapes.push(await scrape(addresses, folder));

@@ -228,7 +228,7 @@ test('an erasure sees the messages that a run has got after its failure', SLOW, 
   expect(await client.runs.get(run)).toBeUndefined();
 });
 
-test('past the limit of failed runs, each entrance is refused, and a retry is the cure', SLOW, async () => {
+test('past the limit of failed runs, each entrance is refused, and a retry is the remedy', SLOW, async () => {
   const { process: real } = Engine.prototype;
   const limited = vi.spyOn(Engine.prototype, 'process').mockImplementation(function (this: Engine, ...given) {
     Object.assign(this.config, { failedRunBytesMax: 1_000 });
@@ -241,27 +241,27 @@ test('past the limit of failed runs, each entrance is refused, and a retry is th
   await ended(client, 'a', {}, { sequence: 's' });
   const metrics = await (await fetch(`http://${cluster.broker(0).managementAddress}/metrics`)).text();
   expect(metrics).toMatch(/millrace_failed_runs_used_ratio\{partition="1"\} 1\.0/);
-  const cure = /of them are of 'a': retry or delete/;
-  await expect(client.enqueue('a')).rejects.toThrow(cure);
-  await expect(client.runs.send({ job: 'a', id: 'new' }, 'note', {}, { orEnqueue: {} })).rejects.toThrow(cure);
-  await expect(client.schedules.run('nightly')).rejects.toThrow(cure);
+  const remedy = /of them are of 'a': retry or delete/;
+  await expect(client.enqueue('a')).rejects.toThrow(remedy);
+  await expect(client.runs.send({ job: 'a', id: 'new' }, 'note', {}, { orEnqueue: {} })).rejects.toThrow(remedy);
+  await expect(client.schedules.run('nightly')).rejects.toThrow(remedy);
   const row = { id: 'r', kind: 'job', name: 'a', variables: '{}', options: '{}', age_ms: 0, unsure_ms: null, tries: 1 };
-  expect(await deliver(client, row, Date.now() + 60_000)).toMatchObject({ error: expect.stringMatching(cure), is_final: false });
+  expect(await deliver(client, row, Date.now() + 60_000)).toMatchObject({ error: expect.stringMatching(remedy), is_final: false });
   const running = worker({ client })
     .task('parent', async (_, ctx) => void (await ctx.enqueue('next', 'a', {})))
     .run();
-  await expect(client.result((await client.enqueue('parent', {}, FAILS)).key)).rejects.toThrow(cure);
+  await expect(client.result((await client.enqueue('parent', {}, FAILS)).key)).rejects.toThrow(remedy);
   await running.drain();
   await client.enqueue('b');
   const [kept] = (await all(client.runs.list({ job: 'a' }))).filter(({ sequence }) => sequence === 's');
   await client.runs.retry(kept?.key ?? '');
   await endNext(client, 'a');
-  await expect(client.enqueue('a')).rejects.toThrow(cure);
+  await expect(client.enqueue('a')).rejects.toThrow(remedy);
   await client.runs.deleteAll({ job: 'a' });
   // The history knows the format of a run, too.
   await client.runs.retry(await ended(client, 'a', {}, {}, 'complete'), { ifState: 'completed' });
   await endNext(client, 'a');
-  await expect(client.enqueue('a')).rejects.toThrow(cure);
+  await expect(client.enqueue('a')).rejects.toThrow(remedy);
 });
 
 test('an input that is too large for its worker ends as the run has asked, and holds up no other', SLOW, async () => {

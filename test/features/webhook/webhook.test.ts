@@ -100,7 +100,7 @@ test('a verified handshake gets its own answer, and publishes nothing', async ()
   expect(await post({ message, handshake }, { id: 'e5', key: 'd' })).toBe(202);
 });
 
-test('what a later try can cure is 408 or 5xx', async () => {
+test('what a later try can fix is 408 or 5xx', async () => {
   errors.length = 0;
   expect([await post({ message }, { key: 'c' }), await post({ message }, { id: 'e4' })]).toEqual([500, 500]);
   expect(errors.map(String)).toEqual([expect.stringContaining('messageId'), expect.stringContaining('correlationKey')]);

@@ -90,36 +90,36 @@ async function besideKeys(trial: TrialPartition): Promise<Map<number, number>> {
   return keys;
 }
 
-/** Returns the cures for what the flood has stored. */
+/** Returns the remedies for what the flood has stored. */
 async function pour(trial: TrialPartition, flood: Flood, dropBytes: number): Promise<AnyCommand[]> {
   const targets = await startTargets(trial, flood);
   for (const { key, leaseToken } of flood.needsIncident ? targets : [])
     await trial.insist(commandOf('JOB', 'FAIL', { leaseToken, retries: 0 }, key), EXEMPT);
   const beside = await besideKeys(trial);
-  const cures = targets.map(({ job }) => commandOf('PROCESS_INSTANCE', 'CANCEL', {}, job.processInstanceKey));
+  const remedies = targets.map(({ job }) => commandOf('PROCESS_INSTANCE', 'CANCEL', {}, job.processInstanceKey));
   for (let index = 0; index < DROPS; index++) {
     const held = targets[index % targets.length] as Held;
     const text = `${index} `.padEnd(dropBytes, 'x');
     const besideKey = beside.get(held.job.processInstanceKey) ?? -1;
     const command = flood.command({ index, text, variables: JSON.stringify({ [`v${index}`]: text }), held, besideKey });
     const answer = await (index === 0 ? trial.insist(command, flood.options) : trial.give(command, flood.options));
-    if (typeof answer !== 'string' && flood.cure) cures.push(flood.cure(answer, index, held));
+    if (typeof answer !== 'string' && flood.remedy) remedies.push(flood.remedy(answer, index, held));
     await trial.pass(100);
   }
-  return cures;
+  return remedies;
 }
 
-/** After a kill, a job that was accepted before the flood ends, all cures are accepted, and then new work runs. */
-async function recover(trial: TrialPartition, cures: readonly AnyCommand[], witness: Held): Promise<void> {
+/** After a kill, a job that was accepted before the flood ends, all remedies are accepted, and then new work runs. */
+async function recover(trial: TrialPartition, remedies: readonly AnyCommand[], witness: Held): Promise<void> {
   await trial.restart();
   await trial.complete(witness);
-  for (const cure of cures) {
+  for (const remedy of remedies) {
     // As the gateway submits them: see `endsWork` in its operations.
-    const options = { exempt: cure.intent === 'CANCEL' || cure.intent === 'REMOVE' };
-    if (typeof (await trial.give(cure, options)) !== 'string') continue;
-    // The events of earlier cures repeat large rows, and fill the log until the next flush.
+    const options = { exempt: remedy.intent === 'CANCEL' || remedy.intent === 'REMOVE' };
+    if (typeof (await trial.give(remedy, options)) !== 'string') continue;
+    // The events of earlier remedies repeat large rows, and fill the log until the next flush.
     await trial.pass(6_000);
-    expect(await trial.give(cure, options)).not.toBeTypeOf('string');
+    expect(await trial.give(remedy, options)).not.toBeTypeOf('string');
   }
   await trial.pass(6_000);
   for (const type of ['work', 'idle'])
@@ -134,8 +134,8 @@ async function runTrial(limits: Limits, flood: Flood, dropBytes: number): Promis
   const trial = await TrialPartition.open(limits, ['work', 'idle', 'witness']);
   await trial.insist(enqueue('witness'));
   const [witness] = await trial.activate('witness', 1);
-  const cures = await pour(trial, flood, dropBytes);
-  await recover(trial, cures, witness as Held);
+  const remedies = await pour(trial, flood, dropBytes);
+  await recover(trial, remedies, witness as Held);
   return trial.worst;
 }
 

@@ -35,7 +35,7 @@ export interface Flood {
   readonly needsIncident?: true;
   command(drop: Drop): AnyCommand;
   /** For what ends neither with the jobs nor with time. */
-  cure?(answer: AnyRecord, index: number, held: Held): AnyCommand;
+  remedy?(answer: AnyRecord, index: number, held: Held): AnyCommand;
 }
 
 const WORK = between('work', serviceTask('work'));
@@ -103,7 +103,7 @@ export const FLOODS: readonly Flood[] = [
     name: 'output',
     command: ({ held: { key, leaseToken }, index, variables }) =>
       commandOf('RUN_OUTPUT', 'EMIT', { leaseToken, offset: index, items: [outputItem.complete({ name: 'a', data: variables })] }, key),
-    cure: (_answer, _index, { job: { processInstanceKey, tenantId, bpmnProcessId } }) =>
+    remedy: (_answer, _index, { job: { processInstanceKey, tenantId, bpmnProcessId } }) =>
       commandOf('RUN', 'DELETE', { tenantId, bpmnProcessId }, processInstanceKey),
   },
   {
@@ -197,13 +197,13 @@ export const FLOODS: readonly Flood[] = [
         scheduleId: `s${index}`,
         settings: scheduleSettings.complete({ processId: 'job.idle', everyMs: 86_400_000, variables }),
       }),
-    cure: (_answer, index) => commandOf('SCHEDULE', 'REMOVE', { scheduleId: `s${index}` }),
+    remedy: (_answer, index) => commandOf('SCHEDULE', 'REMOVE', { scheduleId: `s${index}` }),
   },
   {
     name: 'models',
     command: ({ text }) =>
       commandOf('DEPLOYMENT', 'CREATE', { resources: [{ resourceName: 'a.bpmn', resource: Buffer.from(`${TASK}<!--${text}-->`) }] }),
-    cure: (answer) =>
+    remedy: (answer) =>
       commandOf('RESOURCE_DELETION', 'DELETE', {
         resourceKey: answer.valueType === 'DEPLOYMENT' ? (answer.value.processesMetadata[0]?.processDefinitionKey ?? -1) : -1,
       }),

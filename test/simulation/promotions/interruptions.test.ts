@@ -250,7 +250,7 @@ test('a replaced broker whose fence was deleted finds the claim at its start', a
   await until(() => first.isFenced);
 });
 
-test('the status of a running broker names a fence that it cannot read, until that is cured', async () => {
+test('the status of a running broker names a fence that it cannot read, until that is fixed', async () => {
   const { archive, first, second, until } = await followedCluster();
   const key = `promotions/${second.standby?.status().timeline}.json`;
   const problem = () => first.process.assembly?.get('archiver').status()[0]?.problem;

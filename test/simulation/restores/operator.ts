@@ -193,7 +193,7 @@ export class Operator {
     for (const endMs = world.nowMs + NOTICE_MS_MAX; !site.archiveProblems.some((text) => text.includes('another past')); await world.work())
       if (world.nowMs > endMs) throw new Error('clone not noticed: it has written to the archive');
     await this.#restoreAfterClone(clone, span);
-    // The cure that the message names.
+    // The remedy that the message names.
     this.#archive.store = this.#archive.newStore();
     await this.#restart();
     await this.#archived(this.#present);

@@ -177,7 +177,7 @@ export class OrderOperator {
     const last = ledger.throws.at(-1);
     const mayBeRefused = ledger.throws.some(({ cause, isAhead }) => cause !== 'bad release' && isAhead);
     const progress = ledger.effects.size + ledger.confirmed.size;
-    // A retry may cure a clean-up, or first hand over its result, and so uncover the failure before it.
+    // A retry may fix a clean-up, or first hand over its result, and so uncover the failure before it.
     const isRepeat = this.#hasReopened && !(last?.isAhead && progress > this.#progressAtRetry);
     this.#progressAtRetry = progress;
     // A run that was interrupted before it threw goes on from there, with the failures that it has.
@@ -186,7 +186,7 @@ export class OrderOperator {
     this.#call(0, async (client) => {
       tell('is retried');
       mark('retries');
-      // An error of the handler's own is a throw outside steps. New code may cure that, so its plain retry is not refused.
+      // An error of the handler's own is a throw outside steps. New code may fix that, so its plain retry is not refused.
       if (isRepeat && last?.cause === 'wrapped failure' && last.isAhead) return this.#retryFromStart(client);
       if (isRepeat) fail('a retry was accepted after the repair, but the run fails again');
       this.isDone = isRepeat;

@@ -190,8 +190,8 @@ function outcomeIn(results: unknown, job: Job): Outcome {
     if (map.has(job.key)) return outcomeOfValue(map.get(job.key), job);
     return refusedResult(`The Map of the batch handler has no entry for job.key ${job.key}. To have a job retried, give it outcome.fail()`);
   } catch {
-    const cure = 'Return a Map from job.key to variables or an outcome, or nothing to complete all jobs';
-    return refusedResult(`The batch handler has succeeded, but its result is no Map. ${cure}`);
+    const remedy = 'Return a Map from job.key to variables or an outcome, or nothing to complete all jobs';
+    return refusedResult(`The batch handler has succeeded, but its result is no Map. ${remedy}`);
   }
 }
 

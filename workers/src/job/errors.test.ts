@@ -57,11 +57,11 @@ test("errors of another realm are errors, as Node's own are in Jest", () => {
 
 test('variables at the wrong place of an error are refused with the right one', () => {
   const wrong = { why: 'poor' } as object;
-  const cure =
+  const remedy =
     /^Expected only options of (BpmnError|Retryable|NonRetryable) \(variables, cause.*\), but got 'why'\. Variables .*\{ variables: \{ \.\.\. \} \}$/;
-  expect(() => new BpmnError('NO', 'msg', wrong)).toThrow(cure);
-  expect(() => new Retryable('msg', wrong)).toThrow(cure);
-  expect(() => new NonRetryable('msg', wrong)).toThrow(cure);
+  expect(() => new BpmnError('NO', 'msg', wrong)).toThrow(remedy);
+  expect(() => new Retryable('msg', wrong)).toThrow(remedy);
+  expect(() => new NonRetryable('msg', wrong)).toThrow(remedy);
   expect(() => outcome.fail('msg', wrong)).toThrow("but got 'why'");
   expect(new BpmnError('NO', 'msg', { variables: wrong, cause: 'x' })).toMatchObject({ variables: wrong, cause: 'x' });
 });

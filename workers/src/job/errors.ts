@@ -15,7 +15,7 @@ export interface BpmnErrorOptions extends ErrorOptions {
 const variableOptionNames: NamesOf<BpmnErrorOptions> = { variables: true, cause: true };
 const retryableOptionNames: NamesOf<RetryableOptions> = { ...variableOptionNames, backoff: true, retries: true };
 /** Ends the message about an unknown option. Most of these are variables at the wrong place. */
-const variablesCure = '. Variables of the process go into `variables`: { variables: { ... } }';
+const variablesRemedy = '. Variables of the process go into `variables`: { variables: { ... } }';
 
 /**
  * Raises a BPMN error in the process, to be caught by an error event (BPMN 2.0.2, 10.5.6).
@@ -31,7 +31,7 @@ export class BpmnError extends Error {
 
   /** Throws a `MillraceError` for an unknown option. */
   constructor(code: string, message = code, options: BpmnErrorOptions = {}) {
-    checkNames('options of BpmnError', options, variableOptionNames, variablesCure);
+    checkNames('options of BpmnError', options, variableOptionNames, variablesRemedy);
     super(message, options);
     this.code = code;
     this.variables = options.variables;
@@ -67,7 +67,7 @@ export class Retryable extends Error {
 
   /** Throws a `MillraceError` for an unknown option. */
   constructor(message: string, options: RetryableOptions = {}) {
-    checkNames('options of Retryable', options, retryableOptionNames, variablesCure);
+    checkNames('options of Retryable', options, retryableOptionNames, variablesRemedy);
     super(message, options);
     this.options = options;
   }
@@ -92,7 +92,7 @@ export class NonRetryable extends Error {
 
   /** Throws a `MillraceError` for an unknown option. */
   constructor(message: string, options: BpmnErrorOptions = {}) {
-    checkNames('options of NonRetryable', options, variableOptionNames, variablesCure);
+    checkNames('options of NonRetryable', options, variableOptionNames, variablesRemedy);
     super(message, options);
     this.variables = options.variables;
   }

@@ -141,9 +141,11 @@ export function refusedResult(message: string, cause?: unknown): FailOutcome {
 }
 
 /** For a good result that a store has not taken. It is an incident, because only a person can tell whether to repeat the work. */
-export function unstoredResult(error: unknown, cure = 'Retrying the job runs the handler again'): FailOutcome {
+export function unstoredResult(error: unknown, remedy = 'Retrying the job runs the handler again'): FailOutcome {
   const problem = failureOf(readable(error)).replace(/\.$/, '');
-  return asDeparture(refusedResult(`The handler has succeeded, but its result could not be stored: ${problem}. ${cure}`, readable(error)));
+  return asDeparture(
+    refusedResult(`The handler has succeeded, but its result could not be stored: ${problem}. ${remedy}`, readable(error)),
+  );
 }
 
 /** Whether it is one of the two failures above. */
@@ -208,8 +210,8 @@ function outcomeOfReadable(value: unknown, job: Pick<Job, 'processId' | 'element
     // The result of an enqueued job is not merged with variables, so any name will do.
     if (isRun(job) && typeof value !== 'function') return Object.assign(outcome.complete({ value }), { [singleMark]: true });
     const shape = Array.isArray(value) ? 'an array' : `a ${isCoded ? 'binary or stored value' : typeof value}`;
-    const cure = 'Return an object such as { value }, or nothing';
-    return refusedResult(`Expected the handler to return an object of variables, but it returned ${shape}. ${cure}`);
+    const remedy = 'Return an object such as { value }, or nothing';
+    return refusedResult(`Expected the handler to return an object of variables, but it returned ${shape}. ${remedy}`);
   }
   return outcome.complete(value);
 }

@@ -21,8 +21,8 @@ export function isUnopened(error: unknown): boolean {
 export function withoutEnvelopes<T>(value: T, text: string, name = '', needsCodec = 'the worker'): T {
   if (!text.includes(`"${MEMBER}"`)) return value;
   const refuse = (path: string): never => {
-    const cure = `Give ${needsCodec} the option 'codec'`;
-    const error = new NonRetryable(`The value of '${path}' is sealed, stored or binary, and only a codec can read it. ${cure}`);
+    const remedy = `Give ${needsCodec} the option 'codec'`;
+    const error = new NonRetryable(`The value of '${path}' is sealed, stored or binary, and only a codec can read it. ${remedy}`);
     refusals.add(error);
     throw error;
   };

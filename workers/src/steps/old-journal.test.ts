@@ -278,10 +278,10 @@ describe('checkReplay reports', () => {
   test('a repeated name, unless a patch gives new runs keys', async () => {
     const run = await oldRun([step('pay'), step('pay', 2), asleep('rest')]);
     const pays =
-      (isCured: boolean): Handler =>
+      (isFixed: boolean): Handler =>
       async (ctx, { effect }) => {
         for (const id of [1, 2])
-          await ctx.step('pay', effect, { key: isCured && (await ctx.patched('keys', { key: 'all' })) ? id : undefined });
+          await ctx.step('pay', effect, { key: isFixed && (await ctx.patched('keys', { key: 'all' })) ? id : undefined });
         await ctx.sleep('rest', '1m');
       };
     expect(await run.check(pays(false))).toEqual([expect.stringMatching(/In a new run, the worker would refuse the step 'pay'.*key/)]);

@@ -142,9 +142,9 @@ export class OldJournal {
       return end.kind === 'fail' ? { ...end, message } : end;
     }
     // What followed the failure may have taken earlier steps back, so a person decides, and nothing is undone.
-    const cure = 'The failure is in the journal, because another step followed it. A retry runs it again';
+    const remedy = 'The failure is in the journal, because another step followed it. A retry runs it again';
     if (!this.#rerun(entry)) return undefined;
-    return asDeparture(outcome.fail(`${message.replace(/\.$/, '')}. ${cure}`, { retries: 0, cause: error }));
+    return asDeparture(outcome.fail(`${message.replace(/\.$/, '')}. ${remedy}`, { retries: 0, cause: error }));
   }
 
   /** What an execution that ends writes in place of `unsent`, and the steps that the next attempt runs again. */

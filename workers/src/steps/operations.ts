@@ -180,8 +180,8 @@ export class Operations {
     if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
     // Its author may expect each attempt to call the handler anew.
     const wasRetriedAlone = !this.#old && this.#hasStepResult && (this.#failures.get(error)?.occurrence ?? 1) > 1;
-    const cure = wasRetriedAlone ? '. Its attempts repeat no earlier step: for that, loop with keys, or retry the run with fromStep' : '';
-    return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}${cure}`, { retries: 0, cause: error }));
+    const remedy = wasRetriedAlone ? '. Its attempts repeat no earlier step: for that, loop with keys, or retry the run with fromStep' : '';
+    return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}${remedy}`, { retries: 0, cause: error }));
   }
 
   handlerEnded(end: Outcome): void {

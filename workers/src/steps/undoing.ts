@@ -50,8 +50,8 @@ export class Undoing {
   /** For a handler that gets no further before it is ready. */
   refusal(): FailOutcome {
     const [, missing] = [...this.#due].findLast(([id]) => !this.#supplied.has(id)) ?? [];
-    const cure = 'Deploy code that does. If the run has an incident, retry it, or cancel it again to end it without undo';
-    return refusalOf('to end the run', `The handler does not reach the step '${missing?.name}' with its undo. ${cure}`);
+    const remedy = 'Deploy code that does. If the run has an incident, retry it, or cancel it again to end it without undo';
+    return refusalOf('to end the run', `The handler does not reach the step '${missing?.name}' with its undo. ${remedy}`);
   }
 
   /** Never rejects. After the last write, the job counts as parked. */
@@ -76,7 +76,7 @@ export class Undoing {
     const { settled } = this.#journal;
     const [end, failure] = [outcomeOfError(result), journalFailureOf(result)];
     const message = `The undo of '${name}' failed: ${failureOf(result)}`;
-    const last = outcome.fail(this.#withCure(message), { retries: 0, cause: result });
+    const last = outcome.fail(this.#withRemedy(message), { retries: 0, cause: result });
     const count = settled.length - settled.findLastIndex((entry) => retryMarkOf(entry) !== true);
     const isRetried = count < tries.attempts;
     if (!tries.hasOwnAttempts || endsTries(failure) || signal.aborted)
@@ -85,7 +85,7 @@ export class Undoing {
     return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result, this.#ctx)) } : last;
   }
 
-  #withCure(problem: string): string {
+  #withRemedy(problem: string): string {
     const left = [...this.#due.values()].filter(({ mark }) => this.#journal.positionOf(idOf(mark)) === undefined);
     const names = left.slice(0, NAMED_UNDOS_MAX).map(({ name }) => `'${name}'`);
     if (left.length > names.length) names.push(`${left.length - names.length} more`);

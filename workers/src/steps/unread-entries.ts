@@ -51,11 +51,11 @@ export class UnreadEntries {
     const entries = [...this.#entries.values()];
     const { kind, name = '' } = entries.find(isPatch) ?? entries[0] ?? {};
     if (name.startsWith(SEALED_PREFIX)) return "Its journal is sealed, and only a codec can read it. Give the worker the option 'codec'";
-    const [missing, cure] = name.startsWith(PATCH_PREFIX)
+    const [missing, remedy] = name.startsWith(PATCH_PREFIX)
       ? [`the patch '${name.slice(PATCH_PREFIX.length)}'`, 'keep the call with { deprecated: true }']
       : [`the ${kind} '${name}'`, 'guard the change with ctx.patched'];
     const isOfLoop = entries.some((entry) => entry.name.endsWith(']'));
     const order = isOfLoop ? '. A loop must begin at its first item, never at a checkpoint, and go on in a fixed order' : '';
-    return `Its journal has ${missing}, which the handler does not ask for. Run a worker with the code that wrote it, or ${cure}${order}`;
+    return `Its journal has ${missing}, which the handler does not ask for. Run a worker with the code that wrote it, or ${remedy}${order}`;
   }
 }

@@ -10,7 +10,7 @@ import { withoutPasswords } from './config-option.ts';
 /** Addresses on which a server listens, and to which nobody can connect. */
 const ANY_HOST = new Set(['0.0.0.0', '::']);
 
-/** Returns the first problem, with its cure, or undefined if all options fit together. */
+/** Returns the first problem, with its remedy, or undefined if all options fit together. */
 export function problemOf(config: Config): string | undefined {
   for (const problems of [
     exporterProblems,
@@ -108,10 +108,10 @@ function* lineFileProblems({ exporter, clusterSize, processes }: Config): Iterab
     const spec = readExporterSpec(text);
     if (isProblem(spec) || spec.module !== 'json-lines' || spec.options['folder'] !== undefined) continue;
     const cause = `each ${processes > 1 ? 'process' : 'broker'} would have files of its own, and a new leader would write records twice`;
-    const cure =
+    const remedy =
       processes > 1
         ? 'Add the option folder=PATH, which all of them then share'
         : 'Add the option folder=PATH with one folder that all brokers share, or export to postgres, kafka or opensearch';
-    yield `--exporter ${text}: ${cause}. ${cure}`;
+    yield `--exporter ${text}: ${cause}. ${remedy}`;
   }
 }

@@ -158,8 +158,8 @@ test.each([
   [{ clusterSize: '3', contactPoints: 'a:26502' }, 'one folder that all brokers share'],
   [{ clusterSize: '3', contactPoints: 'a:26502', replicationFactor: '1' }, 'one folder that all brokers share'],
   [{ processes: '2' }, 'Add the option folder=PATH'],
-])('with %j, json-lines needs a folder for all', (flags, cure) => {
-  expect(() => resolve({ ...flags, exporter: 'archive:json-lines' })).toThrow(cure);
+])('with %j, json-lines needs a folder for all', (flags, remedy) => {
+  expect(() => resolve({ ...flags, exporter: 'archive:json-lines' })).toThrow(remedy);
   expect(() => resolve({ ...flags, exporter: 'archive:json-lines?folder=/shared' })).not.toThrow();
   expect(() => resolve({ exporter: 'archive:json-lines' })).not.toThrow();
 });

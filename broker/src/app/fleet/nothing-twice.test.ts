@@ -211,12 +211,12 @@ test.each([
   [{ multiTenancy: 'on' }, '--multi-tenancy off'],
   [{ clock: 'controlled' }, '--clock system'],
   [{ instanceVariablesMib: '9', instanceElementsMax: '100' }, '--instance-variables-mib 256 --instance-elements-max 250000'],
-])('a cluster with %j neither founds nor joins', async (flags, cure) => {
+])('a cluster with %j neither founds nor joins', async (flags, remedy) => {
   const clusters = new LinkedClusters();
   await clusters.start('a', { clusterId: '0' });
   await clusters.start('b', { clusterId: '1', ...flags });
   const fleet = clusters.fleet('a');
-  const refusal = `restart the brokers of cluster 1 with ${cure}`;
+  const refusal = `restart the brokers of cluster 1 with ${remedy}`;
   const founded = await clusters.run(fleet.foundFleet({ clusters: [spec('a'), spec('b')] }, {}));
   expect(founded).toMatchObject({ code: status.ABORTED, problem: expect.stringContaining(refusal) as string });
   await clusters.ok(fleet.foundFleet({ clusters: [spec('a')] }, {}));

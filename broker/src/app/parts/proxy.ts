@@ -58,7 +58,7 @@ export function proxyManagementPort(assembly: Assembly): Promise<void> {
 
 /**
  * Waits until the first calls can go where they belong. A proxy whose clusters are down starts all the same, and is not
- * ready until one answers. What only an operator can cure ends the start.
+ * ready until one answers. What only an operator can fix ends the start.
  */
 export async function knownClusters(assembly: Assembly): Promise<void> {
   const { timers } = assembly.environment.platform;

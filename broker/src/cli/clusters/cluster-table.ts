@@ -70,11 +70,11 @@ export function printClusters(fleet: FleetState): boolean {
 
 function printIfBack({ clusterId, reachable, report, problems }: FleetCluster): void {
   if (reachable !== true && report === undefined) return;
-  const cure =
+  const remedy =
     reachable === false
       ? problems.join('; ')
       : `'millrace clusters activate ${clusterId}' takes it back. Until then, messages do not reach its instances`;
-  print(`cluster ${clusterId} is declared lost, but answers: ${cure}`);
+  print(`cluster ${clusterId} is declared lost, but answers: ${remedy}`);
 }
 
 /** Prints what is wrong on standard error. Returns whether all is well. */

@@ -17,7 +17,7 @@ export interface ClusterLoad {
 export interface FleetPlan {
   readonly weights: readonly { readonly clusterId: number; readonly from: number; readonly to: number; readonly reason: string }[];
   readonly moves: readonly { readonly from: number; readonly to: number; readonly instances: number; readonly reason: string }[];
-  /** What weights and moves cannot cure. */
+  /** What weights and moves cannot fix. */
   readonly warnings: readonly string[];
 }
 

@@ -19,7 +19,8 @@ interface Lack extends Need, Running {
   readonly isRetired: boolean;
 }
 
-const CURE = 'Keep serving them and name them with --retired, or deploy and move the instances to the new version with `millrace migrate`';
+const REMEDY =
+  'Keep serving them and name them with --retired, or deploy and move the instances to the new version with `millrace migrate`';
 
 /** Prints the findings. Rejects if the broker would refuse the files, or if something lacks that `--retired` does not name. */
 export async function checkDeployment(client: Client, files: readonly Resource[], options: CommandOptions): Promise<object | undefined> {
@@ -38,7 +39,7 @@ export async function checkDeployment(client: Client, files: readonly Resource[]
   if (!json) for (const lack of lacks) print(sentenceOf(lack));
   if (lacks.some(({ isRetired }) => !isRetired)) {
     if (json) printResult({ lacks }, true);
-    throw new Error(`Running instances need what the new files lack. ${CURE}`);
+    throw new Error(`Running instances need what the new files lack. ${REMEDY}`);
   }
   if (json) return { lacks };
   print(`Running instances need nothing${lacks.length > 0 ? ' else' : ''} that these files lack. Nothing was deployed.`);

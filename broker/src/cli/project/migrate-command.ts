@@ -18,7 +18,7 @@ import { strandingJoins } from './stranding-joins.ts';
 
 /** Most refused instances that are printed. */
 const REFUSED_SHOWN = 20;
-const STRANDED_CURE = 'Migrate them when they have moved on, or add --allow-stranded and start missing branches with a modification';
+const STRANDED_REMEDY = 'Migrate them when they have moved on, or add --allow-stranded and start missing branches with a modification';
 const CATCHING: ReadonlySet<string> = new Set(['START_EVENT', 'BOUNDARY_EVENT', 'INTERMEDIATE_CATCH_EVENT', 'RECEIVE_TASK']);
 
 /** What each id of the source becomes. */
@@ -34,7 +34,7 @@ async function migrate(call: CommandCall): Promise<boolean> {
   const stranding = options.isSet('allowStranded') ? [] : await strandingJoins(client, from, { source, target, mapping });
   const obstacles = [
     ...(await obstaclesOf(source, target, mapping, await activeElements(client, from))),
-    ...stranding.map((sentence) => `${sentence}. ${STRANDED_CURE}`),
+    ...stranding.map((sentence) => `${sentence}. ${STRANDED_REMEDY}`),
   ];
   const which = `${count(instances, 'running instance', isMore)} of ${source.id} v${from.version}`;
   const isStopped = obstacles.length > 0;
@@ -118,9 +118,9 @@ function withoutCounterpart(from: ExecutableElement, namesake: ExecutableElement
   const { id } = from;
   if (namesake?.type !== from.type || namesake.eventType !== from.eventType)
     return `Instances are at '${id}', and the new version has no such element of that type. Add --mapping ${id}=ELEMENT`;
-  const cure = `Migrate them when they have moved on, or add --mapping ${id}=${id} if the old one will still be sent`;
+  const remedy = `Migrate them when they have moved on, or add --mapping ${id}=${id} if the old one will still be sent`;
   const [before, after] = [from, namesake].map(awaitedBy).map((awaited) => `the ${awaited?.kind} '${awaited?.name}'`);
-  return `Instances at '${id}' would go on waiting for ${before}, while the new version has ${after}. ${cure}`;
+  return `Instances at '${id}' would go on waiting for ${before}, while the new version has ${after}. ${remedy}`;
 }
 
 /** One sentence for each active element that the broker would refuse. */

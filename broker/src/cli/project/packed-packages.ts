@@ -46,8 +46,8 @@ function packageFolder(name: string): string {
   const places = createRequire(join(BROKER, 'package.json')).resolve.paths(`@millrace/${name}`) ?? [];
   const found = places.map((place) => join(place, '@millrace', name)).find((folder) => existsSync(folder));
   if (found !== undefined) return found;
-  const cure = `Install millrace-${name}-${brokerVersion}.tgz from the same folder of packed packages`;
-  throw new Error(`Expected @millrace/${name} beside @millrace/broker, to copy it into the project, but it is missing. ${cure}`);
+  const remedy = `Install millrace-${name}-${brokerVersion}.tgz from the same folder of packed packages`;
+  throw new Error(`Expected @millrace/${name} beside @millrace/broker, to copy it into the project, but it is missing. ${remedy}`);
 }
 
 async function pack(folder: string, file: string): Promise<void> {

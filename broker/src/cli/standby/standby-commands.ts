@@ -19,7 +19,7 @@ const START_MS_MAX = 120_000;
 const LOOK_MS = 100;
 /** With a greater lag, the status fails. In milliseconds. */
 const LAG_MS_MAX = 60_000;
-const CURE = "name the management port of 'millrace restore --follow' with --standby";
+const REMEDY = "name the management port of 'millrace restore --follow' with --standby";
 
 const COST_OF_FORCE = [
   '- If the cluster still runs, leave out --force: a planned promotion loses nothing.',
@@ -114,12 +114,12 @@ function statusOf(address: string): Promise<StandbyStatus> {
 async function ask<T>(method: 'GET' | 'POST', path: string, address: string, member: string): Promise<T> {
   const url = managementUrl(path, address, '--standby');
   const response = await (method === 'GET'
-    ? callManagement(method, url, STATUS_MS_MAX, `no standby answers at ${url.host}: ${CURE}`)
+    ? callManagement(method, url, STATUS_MS_MAX, `no standby answers at ${url.host}: ${REMEDY}`)
     : callManagement(method, url, PROMOTION_MS_MAX, `the standby at ${url.host} has not answered, and may still be promoted: see its log`));
   const answer = (await response.json().catch(() => null)) as Record<string, unknown> | null;
   if (answer?.[member] !== undefined) return answer[member] as T;
   if (response.status !== 404 && typeof answer?.['error'] === 'string') throw new Error(answer['error']);
-  throw new Error(`${url.host} is not a standby, or has been promoted already: ${CURE}`);
+  throw new Error(`${url.host} is not a standby, or has been promoted already: ${REMEDY}`);
 }
 
 /** The broker opens the management port that the standby had. */

@@ -52,7 +52,7 @@ export function operandsOf(tokens: readonly Token[]): readonly string[] {
 }
 
 export interface Mistake {
-  /** What the cell does instead of what it seems to, and the cure. */
+  /** What the cell does instead of what it seems to, and the remedy. */
   readonly text: string;
   /** False for a word that is right if the process has such a variable, which the file cannot tell. */
   readonly isEvident: boolean;
@@ -158,13 +158,13 @@ function inWords({ tokens, outline }: Part, { isInput, type, variables, strings 
     .map(({ text }) => text)
     .join('')
     .replace(/^!?=/, '');
-  const cure = cureOfWord(word, isInput, type, strings);
-  if (cure === undefined) return undefined;
-  const text = `reads a variable, and is null if there is none. Write ${cure}, or \`${names[0]}\` for the variable`;
+  const remedy = remedyOfWord(word, isInput, type, strings);
+  if (remedy === undefined) return undefined;
+  const text = `reads a variable, and is null if there is none. Write ${remedy}, or \`${names[0]}\` for the variable`;
   return { text, isEvident: strings.has(word) || /^(true|false|n\/a)$/i.test(word) };
 }
 
-function cureOfWord(word: string, isInput: boolean, type: Column['type'], strings: ReadonlySet<string>): string | undefined {
+function remedyOfWord(word: string, isInput: boolean, type: Column['type'], strings: ReadonlySet<string>): string | undefined {
   const quoted = `"${word}" with double quotes for the string`;
   if (strings.has(word)) return quoted;
   if (/^(true|false)$/i.test(word) || (type === 'boolean' && TRUTH.test(word))) return 'true or false';

@@ -55,10 +55,10 @@ test.each([
   ['output', 'boolean', 'False', 'true or false'],
   ['output', 'number', '2.500', 'Write 2500 or 2.5'],
   ['output', 'date', '2027-01-31', 'date("'],
-])('the %s of type %s with the cell %s is warned of', (side, type, cell, cure) => {
+])('the %s of type %s with the cell %s is warned of', (side, type, cell, remedy) => {
   const [warning, ...others] = column(side, type, ['null', cell]);
   expect(warning).toContain(`In 'Name of d', rule 2, ${side} 1 (${side === 'input' ? 'Kind' : 'route'}): '${cell}' `);
-  expect([warning, others]).toEqual([expect.stringContaining(cure), []]);
+  expect([warning, others]).toEqual([expect.stringContaining(remedy), []]);
 });
 
 test.each([

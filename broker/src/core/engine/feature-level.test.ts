@@ -28,7 +28,7 @@ function settings(intent: 'CONFIGURE' | 'RAISE_LEVEL', level: number, timeZone =
 
 const levelsOf = ({ engines }: EngineCluster): number[] => engines.map(({ state }) => state.partition.level);
 
-test('a command above the level is refused with the cure, until the level rises', () => {
+test('a command above the level is refused with the remedy, until the level rises', () => {
   const cluster = new EngineCluster(1, undefined, next);
   expect(cluster.engines[0]?.refusalOf(signal)).toMatchObject({
     rejectionType: 'INVALID_STATE',

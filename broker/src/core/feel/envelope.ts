@@ -5,7 +5,7 @@ import { type FeelContext, type FeelValue, isContext, type Unreadable } from './
 /** The only member of an envelope. */
 export const ENVELOPE_MEMBER = 'millrace:codec';
 
-const CURE = 'An expression can only copy it, or compare it with null. Let a worker return what is needed as a variable of its own';
+const REMEDY = 'An expression can only copy it, or compare it with null. Let a worker return what is needed as a variable of its own';
 
 /** The functions that only move their arguments from this index on. */
 const FIRST_MOVED: ReadonlyMap<string, number> = new Map([
@@ -27,7 +27,7 @@ export class Envelope implements Unreadable {
   constructor(json: string, fields: FeelContext) {
     const form = fields.get('subject') !== undefined ? 'sealed' : fields.get('object') === undefined ? 'binary' : 'stored';
     this.json = json;
-    this.problem = `Expected a value that FEEL can read, but it is a ${form} value of the codec. ${CURE}`;
+    this.problem = `Expected a value that FEEL can read, but it is a ${form} value of the codec. ${REMEDY}`;
   }
 }
 

@@ -89,8 +89,8 @@ const REFERRED: ReadonlySet<string> = new Set(['message', 'signal', 'error', 'es
 function foreignProblem(root: XmlElement): readonly ModelProblem[] {
   const engine = firstEngine(root);
   if (engine === undefined) return [];
-  const cure = `'millrace convert FILE' converts it and lists what is left to decide`;
-  return [about(root, `This model is written for ${engine.name}, whose '${engine.prefix}:' extensions are nothing here: ${cure}`)];
+  const remedy = `'millrace convert FILE' converts it and lists what is left to decide`;
+  return [about(root, `This model is written for ${engine.name}, whose '${engine.prefix}:' extensions are nothing here: ${remedy}`)];
 }
 
 /** Removes repeated problems. Two events with the same message report the same problem of it. */

@@ -18,11 +18,11 @@ export function connectorWarnings(element: XmlElement): readonly ModelProblem[] 
   if (element.namespace !== ZEEBE) return [];
   if (element.name === 'property' && attribute(element, 'name') === 'inbound.type') {
     const type = attribute(element, 'value').slice(0, TYPE_CHARACTERS_MAX);
-    const cure = 'a program of yours has to publish the message or start the instance';
-    return [about(element, `'${type}' is an inbound connector, and Millrace runs none: ${cure}`)];
+    const remedy = 'a program of yours has to publish the message or start the instance';
+    return [about(element, `'${type}' is an inbound connector, and Millrace runs none: ${remedy}`)];
   }
   const type = element.name === 'taskDefinition' ? attribute(element, 'type').slice(0, TYPE_CHARACTERS_MAX) : '';
   if (!CONNECTOR_TYPE.test(type) || SERVED.has(type)) return [];
-  const cure = "its jobs wait until you run a worker for this type. 'millrace worker --http' serves HTTP tasks";
-  return [about(element, `'${type}' is a connector that no worker of Millrace serves: ${cure}`)];
+  const remedy = "its jobs wait until you run a worker for this type. 'millrace worker --http' serves HTTP tasks";
+  return [about(element, `'${type}' is a connector that no worker of Millrace serves: ${remedy}`)];
 }

@@ -20,8 +20,8 @@ const SUFFIXES: readonly (readonly [suffix: string, kind: ResourceKind])[] = [
 export function resourceKind(name: string): ResourceKind | Problem {
   const found = SUFFIXES.find(([suffix]) => name.endsWith(suffix));
   if (found !== undefined) return found[1];
-  const cure = SUFFIXES.some(([suffix]) => name.toLowerCase().endsWith(suffix)) ? ': write its extension in lower case' : '';
-  return { problem: `Expected a resource named *.bpmn, *.xml, *.dmn, *.form or *.rpa, but there is '${name.slice(0, 200)}'${cure}` };
+  const remedy = SUFFIXES.some(([suffix]) => name.toLowerCase().endsWith(suffix)) ? ': write its extension in lower case' : '';
+  return { problem: `Expected a resource named *.bpmn, *.xml, *.dmn, *.form or *.rpa, but there is '${name.slice(0, 200)}'${remedy}` };
 }
 
 /**

@@ -10,7 +10,7 @@
  */
 export interface Problem {
   /**
-   * The cause, and the cure where there is one. The engine writes "Expected ..., but ...", which
+   * The cause, and the remedy where there is one. The engine writes "Expected ..., but ...", which
    * clients parse.
    */
   readonly problem: string;

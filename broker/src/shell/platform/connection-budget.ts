@@ -45,8 +45,8 @@ export class ConnectionBudget {
       socket.once('close', () => count(-1));
     });
     server.once('drop', () => {
-      const cure = this.#free > 0 ? 'add gateways' : `raise the limit of ${this.#filesMax} open files (ulimit -n)`;
-      log?.warn({ connections: port.open }, `a port refuses further connections: close idle ones, or ${cure}`);
+      const remedy = this.#free > 0 ? 'add gateways' : `raise the limit of ${this.#filesMax} open files (ulimit -n)`;
+      log?.warn({ connections: port.open }, `a port refuses further connections: close idle ones, or ${remedy}`);
     });
   }
 }

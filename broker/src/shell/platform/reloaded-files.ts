@@ -14,7 +14,7 @@ export interface ReloadedFilesOptions<Value> {
   /** What the files are, for the log: "the certificate". */
   readonly subject: string;
   readonly files: readonly string[];
-  /** Reads and checks the files. Throws an error that names cause and cure when they cannot be used. */
+  /** Reads and checks the files. Throws an error that names cause and remedy when they cannot be used. */
   load(): Value;
   readonly timers: Timers;
   readonly log?: Logger | undefined;

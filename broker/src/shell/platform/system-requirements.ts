@@ -29,7 +29,7 @@ function thisSystem(): System {
   return { platform: process.platform, arch: process.arch, release: release(), glibc: header.glibcVersionRuntime };
 }
 
-/** Returns the first line of the loader's error, after what is missing and the cure if they are known. */
+/** Returns the first line of the loader's error, after what is missing and the remedy if they are known. */
 export function explainRocksDbFailure(error: string, system = thisSystem()): string {
   const [reported = ''] = error.split('\n');
   const missing = missingForRocksDb(error, system);

@@ -129,20 +129,20 @@ func isZero(value reflect.Value) bool {
 func lossOfOpaque(value reflect.Value, fields *structFields) *loss {
 	t, pointer := value.Type(), reflect.PointerTo(value.Type())
 	_, isProtobuf := pointer.MethodByName("ProtoReflect")
-	cure := ""
+	remedy := ""
 	switch {
 	case writesItself(pointer):
-		cure = "Use a pointer to it"
+		remedy = "Use a pointer to it"
 	case pointer.Implements(errorType):
-		cure = "Use the text of its method Error"
+		remedy = "Use the text of its method Error"
 	case t.PkgPath() == "sync/atomic", t.PkgPath() == "sync" && t.Name() == "Map":
-		cure = "Use a copy of its content"
+		remedy = "Use a copy of its content"
 	case t.PkgPath() == "sync", isProtobuf, len(fields.hidden) == 0, value.IsZero():
 		return nil
 	default:
-		cure = "Export its fields, or give it a method MarshalJSON"
+		remedy = "Export its fields, or give it a method MarshalJSON"
 	}
-	return &loss{what: fmt.Sprintf("a %s, which has no exported fields and would be written as {}. %s", t, cure)}
+	return &loss{what: fmt.Sprintf("a %s, which has no exported fields and would be written as {}. %s", t, remedy)}
 }
 
 // checkTarget returns an error when a variable is meant for a struct that can take none, because

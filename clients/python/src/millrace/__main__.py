@@ -49,8 +49,8 @@ def _worker_of(target: str, command: argparse.ArgumentParser) -> Worker:
     worker = getattr(module, name, None)
     if not isinstance(worker, Worker):
         found = [f"{path}:{key}" for key, one in vars(module).items() if isinstance(one, Worker)]
-        cure = f"Name one of {', '.join(found)}" if found else f"Add `{name} = Worker()` to it"
-        command.error(f"Expected a Worker named {name} in {path}, but there is none. {cure}")
+        remedy = f"Name one of {', '.join(found)}" if found else f"Add `{name} = Worker()` to it"
+        command.error(f"Expected a Worker named {name} in {path}, but there is none. {remedy}")
     if not worker.job_types:
         command.error(
             f"Expected {path}:{name} to have a task, but it has none. Import its handlers"

@@ -76,7 +76,7 @@ def to_plain(value: Any) -> object:
         return plain_model(value)
     if _is_dataclass(value):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
-    raise TypeError(f"a value of type {type(value).__name__} has no JSON form{_cure(value)}")
+    raise TypeError(f"a value of type {type(value).__name__} has no JSON form{_remedy(value)}")
 
 
 def plain_model(model: _Model, *, restores_durations: bool = False) -> object:
@@ -86,7 +86,7 @@ def plain_model(model: _Model, *, restores_durations: bool = False) -> object:
     return _with_originals(written, original, restores_durations=restores_durations)
 
 
-def _cure(value: object) -> str:
+def _remedy(value: object) -> str:
     if inspect.isawaitable(value):
         return ": await it"
     if _is_secret(value):

@@ -362,14 +362,14 @@ impl<Out> NewJob<Out> {
     }
 
     /// For a call or a schedule of this tenant, which decides itself when a run begins.
-    pub(crate) fn wire_within(self, tenant_id: &str, cure: &str) -> Result<wire::EnqueueJobRequest, Error> {
+    pub(crate) fn wire_within(self, tenant_id: &str, remedy: &str) -> Result<wire::EnqueueJobRequest, Error> {
         let job = self.wire(tenant_id)?;
         if !job.id.is_empty() || job.keep_id_ms.is_some() || job.delay_ms > 0 || job.debounce_ms > 0 {
-            return Err(Error::invalid(format!("expected a job without id, delay and debounce, but '{}' has one. {cure}", job.r#type)));
+            return Err(Error::invalid(format!("expected a job without id, delay and debounce, but '{}' has one. {remedy}", job.r#type)));
         }
         if job.if_exists.is_some() || job.sequence.is_some() || job.at_ms.or(job.debounce_max_ms).is_some() {
             let options = "at, if_exists, sequence and max_debounce";
-            return Err(Error::invalid(format!("expected a job without {options}, but '{}' has one. {cure}", job.r#type)));
+            return Err(Error::invalid(format!("expected a job without {options}, but '{}' has one. {remedy}", job.r#type)));
         }
         if job.tenant_id != tenant_id {
             return Err(Error::invalid(format!("expected a job of the tenant '{tenant_id}', but it is for '{}'", job.tenant_id)));

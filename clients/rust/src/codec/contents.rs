@@ -81,10 +81,10 @@ impl<'a> Contents<'a> {
     fn load(&self, fields: &Fields) -> Coded<Vec<u8>> {
         let id = fields.object.as_deref().unwrap_or_default();
         let Some(content) = self.objects()?.load(id)? else {
-            let cure = "Give all clients and workers the same store, or restore it";
+            let remedy = "Give all clients and workers the same store, or restore it";
             return Err(CodecError::new(
                 CodecFailure::ObjectMissing,
-                format!("expected the object {id} in the store, but it is missing. {cure}"),
+                format!("expected the object {id} in the store, but it is missing. {remedy}"),
             ));
         };
         if Some(content.len()) != fields.size || Some(digest_of(&content)) != fields.sha256 {

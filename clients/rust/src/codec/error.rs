@@ -65,8 +65,8 @@ impl CodecError {
     }
 
     pub(super) fn key_missing(subject: &str, id: &str) -> Self {
-        let cure = "Give all clients and workers the same key store, or restore the key";
-        Self::new(CodecFailure::KeyMissing, format!("expected the key '{id}' of the subject '{subject}', but it is missing. {cure}"))
+        let remedy = "Give all clients and workers the same key store, or restore the key";
+        Self::new(CodecFailure::KeyMissing, format!("expected the key '{id}' of the subject '{subject}', but it is missing. {remedy}"))
     }
 
     pub(super) fn of_variable(self, name: &str) -> Self {

@@ -137,7 +137,7 @@ async fn a_dropped_or_forgotten_step_leaves_no_mark_and_holds_up_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn forms_that_would_need_a_guess_are_refused_with_their_cure() {
+async fn forms_that_would_need_a_guess_are_refused_with_their_remedy() {
     let two_in_one = run_of(|job| async move {
         let work = async { done(&job, "one").await.and(done(&job, "two").await) };
         job.race().operation("work", work).await

@@ -43,8 +43,8 @@ export async function postForm(request: TokenRequest, fetch: typeof globalThis.f
     // Reading `timeout` here also keeps it alive: `AbortSignal.any` holds its sources weakly.
     const problem = messageOf(timeout.aborted ? timeout.reason : error);
     const { message } = causeOf(error);
-    const cure = isUntrusted(error) ? '. Name its certificate authority in auth.ca or MILLRACE_TLS_CA' : '';
-    const reason = `Expected the token endpoint to answer, but ${problem}${message ? `: ${message}` : ''}${cure}`;
+    const remedy = isUntrusted(error) ? '. Name its certificate authority in auth.ca or MILLRACE_TLS_CA' : '';
+    const reason = `Expected the token endpoint to answer, but ${problem}${message ? `: ${message}` : ''}${remedy}`;
     throw new MillraceError('UNAVAILABLE', reason, { retryable: true, details: { reason, notWritten: true }, cause: error });
   }
 }

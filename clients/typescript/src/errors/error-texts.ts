@@ -48,7 +48,7 @@ export function refusalForSize(bytes: number): string {
   return `gRPC message exceeds maximum size ${GATEWAY_BYTES_MAX}: ${bytes}`;
 }
 
-/** Adds the cure to an error text about the size of a message; returns all other texts as they are. */
+/** Adds the remedy to an error text about the size of a message; returns all other texts as they are. */
 export function explainMessageSize(details: string): string {
   if (REQUEST_REFUSED.test(details))
     return `${details}. The gateway accepts no larger request: store large data elsewhere, and send a reference to it`;

@@ -25,7 +25,7 @@ export function parseDuration(duration: number | string): number {
     // A text may come from a command line or the environment, where nobody can write a number.
     const examples = typeof duration === 'string' ? 'with a unit, such as' : 'such as 1500,';
     throw invalidArgument(
-      `Expected a duration ${examples} '500ms', '10s', '5m', '3h' or '2d', but got ${JSON.stringify(String(duration))}${cureOf(String(duration))}`,
+      `Expected a duration ${examples} '500ms', '10s', '5m', '3h' or '2d', but got ${JSON.stringify(String(duration))}${remedyOf(String(duration))}`,
     );
   }
   // A backoff that keeps doubling must still fit the 64 bits of the wire.
@@ -40,7 +40,7 @@ export function checkDelay(delay: unknown): void {
     );
 }
 
-function cureOf(text: string): string {
+function remedyOf(text: string): string {
   const units = text.match(/(?<=\d ?)[a-z]+/gi) ?? [];
   if (units.length === 0) return '';
   const spelling = ". Use the units ms, s, m, h, d and w, or their full names such as '10 minutes', in lower case";

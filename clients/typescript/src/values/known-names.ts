@@ -52,11 +52,11 @@ export function unknownName(what: string, known: object, unknown: string): strin
 
 /**
  * Throws MillraceError INVALID_ARGUMENT for the first name that is not in the table. `what` is what was expected, such as
- * 'options of createClient'; `cure` ends the message.
+ * 'options of createClient'; `remedy` ends the message.
  */
-export function checkNames(what: string, given: object, known: object, cure = ''): void {
+export function checkNames(what: string, given: object, known: object, remedy = ''): void {
   for (const name in given) {
-    if (!Object.hasOwn(known, name)) throw invalidArgument(`${unknownName(what, known, name)}${cure}`);
+    if (!Object.hasOwn(known, name)) throw invalidArgument(`${unknownName(what, known, name)}${remedy}`);
   }
 }
 

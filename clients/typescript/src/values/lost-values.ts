@@ -13,7 +13,7 @@ const ERROR = 'an Error, which would lose its message: use { message: error.mess
 const INVALID_DATE = 'an invalid Date: use a valid one, or null';
 const BYTES = 'convert it to a Base64 string, or to an array with Array.from()';
 /** By the tag of Object.prototype.toString, which also works for objects of another realm, as under Jest. */
-const CURES: ReadonlyMap<string, string> = new Map([
+const REMEDIES: ReadonlyMap<string, string> = new Map([
   ['Map', 'a Map: use Object.fromEntries(map)'],
   ['Set', 'a Set: use [...set]'],
   ['RegExp', 'a RegExp: use its source'],
@@ -73,7 +73,7 @@ function lostInObject(value: object, countsAsError?: (value: object) => boolean)
 /** An instance of a program's own class is written with its members. The built-in classes keep their content elsewhere. */
 export function problemOfInstance(value: object): string | undefined {
   const tag = tagOf(value);
-  if (CURES.has(tag)) return CURES.get(tag);
+  if (REMEDIES.has(tag)) return REMEDIES.get(tag);
   if (tag === 'Number' || tag === 'String' || tag === 'Boolean' || tag === 'BigInt') return undefined;
   if (ArrayBuffer.isView(value)) return `binary data (${tag}): ${BYTES}`;
   const isEmpty = Object.keys(value).length === 0;

@@ -169,7 +169,7 @@ function tooLarge(p: Processing, key: number, job: Job, bytes: number): void {
   const context = contextOf(p, job.elementInstanceKey);
   if (context === undefined) return;
   const ends = job.run.failsWhenExhausted && !p.state.journals.of(key).hasBegun;
-  const cure = ends ? 'retry the run' : 'resolve the incident';
-  const problem = `Expected a job of at most ${p.config.messageBytesMax} bytes, but its variables need ${bytes}. Fetch fewer variables or make them smaller, then ${cure}.`;
+  const remedy = ends ? 'retry the run' : 'resolve the incident';
+  const problem = `Expected a job of at most ${p.config.messageBytesMax} bytes, but its variables need ${bytes}. Fetch fewer variables or make them smaller, then ${remedy}.`;
   (ends ? exhaustJob : raiseIncident)(context, failure('MESSAGE_SIZE_EXCEEDED', problem), key);
 }

@@ -45,8 +45,8 @@ export function addPart(context: ElementContext, draft: Entry, part: NewEntry): 
       `Expected the inputs of '${part.name}' from ${inputCount} on, with the total and digest of its first part, but got others`,
     );
   storeInputs(p, entry, inputCount, part.inputs.slice(inputCount - part.offset));
-  const full = (limit: string, cure: string): Rejection =>
-    rejection('INVALID_STATE', `Expected at most ${limit} in the fan-outs of one job, but '${part.name}' needs more: ${cure}`);
+  const full = (limit: string, remedy: string): Rejection =>
+    rejection('INVALID_STATE', `Expected at most ${limit} in the fan-outs of one job, but '${part.name}' needs more: ${remedy}`);
   if (fanOuts.sums.children > CHILDREN_MAX) return full(`${CHILDREN_MAX} children`, 'restart the run between smaller ones');
   if (fanOuts.sums.concurrency > RUNNING_MAX) return full(`${RUNNING_MAX} children at a time`, 'lower their concurrency');
   if (fanOuts.sums.inputBytes > INPUT_BYTES_MAX) return full(`${INPUT_BYTES_MAX} bytes of inputs`, 'keep large data outside of them');

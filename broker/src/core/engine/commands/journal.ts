@@ -40,7 +40,7 @@ const MARKS_MAX = 2_000;
 /** A journal that is full must still have room for its undo. */
 const UNDO_ROOM = { entries: ENTRIES_MAX + 1, bytes: 768 * 1024 };
 const PARKED: Answer = { isParked: true };
-const CURE = 'Split the work into several jobs, or keep large data outside of the journal.';
+const REMEDY = 'Split the work into several jobs, or keep large data outside of the journal.';
 
 /** A token stays valid until the next activation, so a step that ends just after its lease need not run again. */
 const WRITABLE: ReadonlySet<JobState> = new Set(['ACTIVATED', 'PARKED', 'ACTIVATABLE', 'SUSPENDED']);
@@ -167,7 +167,7 @@ function mark(context: ElementContext, { key, value: request }: Command): Reject
   return journal.marks('STARTED').length + journal.marks('FAILED').length > MARKS_MAX
     ? rejection(
         'INVALID_STATE',
-        `Expected at most ${MARKS_MAX} steps that have started or failed without an entry, but there are more. ${CURE}`,
+        `Expected at most ${MARKS_MAX} steps that have started or failed without an entry, but there are more. ${REMEDY}`,
       )
     : undefined;
 }
@@ -263,7 +263,7 @@ function refuseOversize({ p, instance }: ElementContext, jobKey: number): Reject
     bytes - undoing.keptValue.length <= journalBytesMax(p) + UNDO_ROOM.bytes
   )
     return undefined;
-  const full = (limit: string): Rejection => rejection('INVALID_STATE', `Expected a journal ${limit}, but it needs more. ${CURE}`);
+  const full = (limit: string): Rejection => rejection('INVALID_STATE', `Expected a journal ${limit}, but it needs more. ${REMEDY}`);
   if (size > ENTRIES_MAX) return full(`of at most ${ENTRIES_MAX} entries`);
   if (openCount > OPEN_ENTRIES_MAX) return full(`with at most ${OPEN_ENTRIES_MAX} open sleeps, waits and calls`);
   if (bytes > journalBytesMax(p)) return full(`of at most ${journalBytesMax(p)} bytes`);

@@ -27,7 +27,7 @@ function updateDocument(p: Processing, command: RecordOf<'VARIABLE_DOCUMENT'>): 
   if (context !== undefined && updateVariables(context, command.value)) return undefined;
   const key = p.nextKey();
   setDocument(p, scope, command.value);
-  // An update that makes variables smaller is the cure, so it is never refused.
+  // An update that makes variables smaller is the remedy, so it is never refused.
   const tooLarge = p.state.sizes.of(scope.processInstanceKey).bytes > before ? bytesProblem(p, scope.processInstanceKey, 0) : undefined;
   if (tooLarge !== undefined) return rejection('INVALID_STATE', tooLarge.problem);
   p.answer(p.emit('VARIABLE_DOCUMENT', 'UPDATED', key, command.value));

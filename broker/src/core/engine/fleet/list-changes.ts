@@ -58,8 +58,8 @@ export function refuseRemoval(entry: FleetEntry, list: FleetList): Rejection | u
   return refuseHome(entry, 'remove', list, 'it hands over when an active cluster answers and has all deployments; try again then');
 }
 
-function refuseHome(entry: FleetEntry, verb: string, list: FleetList, cure: string): Rejection | undefined {
-  return entry.id === list.homeId ? refused(entry, verb, `it is the home of the fleet: ${cure}`) : undefined;
+function refuseHome(entry: FleetEntry, verb: string, list: FleetList, remedy: string): Rejection | undefined {
+  return entry.id === list.homeId ? refused(entry, verb, `it is the home of the fleet: ${remedy}`) : undefined;
 }
 
 function isLastOwner({ id }: FleetEntry, list: FleetList): boolean {

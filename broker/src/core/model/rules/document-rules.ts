@@ -25,8 +25,8 @@ export function executableRule(root: XmlElement): readonly ModelProblem[] {
   if (executableProcesses(root).length > 0) return NO_PROBLEMS;
   const [drawn] = bpmnChildren(root, 'process');
   if (drawn === undefined) return [problem(root, 'at least one executable process', 'there is no process at all')];
-  const cure = `set isExecutable="true" at process '${attribute(drawn, 'id')}' ("Executable" in the modeler)`;
-  return [problem(drawn, 'at least one executable process', `there is none: ${cure}`)];
+  const remedy = `set isExecutable="true" at process '${attribute(drawn, 'id')}' ("Executable" in the modeler)`;
+  return [problem(drawn, 'at least one executable process', `there is none: ${remedy}`)];
 }
 
 /** BPMN elements must be defined by BPMN, and be at a place where the engine looks for them. */

@@ -98,8 +98,8 @@ export function misleadingSteps(text: string): string[] {
     return field.split(',').flatMap((part) => {
       const step = Number(part.split('/')[1] ?? 1);
       if (2 * step <= size || (step === size && cycle !== 'month')) return [];
-      const cure = unit === '' ? 'List the months instead' : `For that, set 'every' to ${step}${unit} in place of 'cron'`;
-      return `'${part}' does not mean every ${step} ${counted}, because a step begins anew in each ${cycle}. ${cure}`;
+      const remedy = unit === '' ? 'List the months instead' : `For that, set 'every' to ${step}${unit} in place of 'cron'`;
+      return `'${part}' does not mean every ${step} ${counted}, because a step begins anew in each ${cycle}. ${remedy}`;
     });
   });
 }

@@ -34,7 +34,7 @@ describe('the text of a file', () => {
   });
 });
 
-describe('refused, with the cure', () => {
+describe('refused, with the remedy', () => {
   it.each([
     ['an unknown encoding', latin1(xml('Shift_JIS', 'a')), "declares the encoding 'Shift_JIS': save it in UTF-8"],
     ['bytes that are no UTF-8', latin1('<x>für</x>'), 'is not valid UTF-8 at line 1, column 5'],

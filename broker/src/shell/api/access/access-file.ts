@@ -74,7 +74,7 @@ const THIS_MACHINE = /^(127\.[\d.]+|\[::1\]|(.+\.)?localhost)$/;
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** Reads the file. Throws an Error that names the place and the cure. */
+/** Reads the file. Throws an Error that names the place and the remedy. */
 export function readAccessFile(path: string, environment: Environment = process.env): AccessSettings {
   const fault = (text: string): Error => new Error(`--access ${path}: ${text}`);
   let content: unknown;

@@ -10,7 +10,7 @@ import { type AccessSettings, readAccessFile } from './access-file.ts';
 export class FileAccess extends Access {
   readonly #files: ReloadedFiles<AccessSettings>;
 
-  /** Throws an Error that names the place and the cure if the file cannot be used. `hasTlsProxy`: see `--tls-proxy`. */
+  /** Throws an Error that names the place and the remedy if the file cannot be used. `hasTlsProxy`: see `--tls-proxy`. */
   constructor(path: string, timers: Timers, log: Logger, hasTlsProxy: boolean) {
     const load = (): AccessSettings => {
       const settings = readAccessFile(path);

@@ -70,7 +70,7 @@ export class SecurityFiles implements SecurityView {
     return Object.entries(all).flatMap(([flag, files]) => (files === undefined ? [] : { flag, problem: files.problem }));
   }
 
-  /** The broker stays ready: open connections go on, and a restart would cure nothing. */
+  /** The broker stays ready: open connections go on, and a restart would fix nothing. */
   components(): readonly HealthComponent[] {
     const component = (name: string, reason: string | undefined): HealthComponent => ({
       name,
@@ -94,11 +94,11 @@ export class SecurityFiles implements SecurityView {
   #problemOf({ file, fromMs, untilMs }: Certificate): string | undefined {
     const nowMs = this.#parts.platform.clock.nowMs();
     const [from, until] = [fromMs, untilMs].map((ms) => new Date(ms).toISOString());
-    const cure = 'Renew it; the broker reloads the file without a restart';
+    const remedy = 'Renew it; the broker reloads the file without a restart';
     if (nowMs < fromMs) return `the certificate in ${file} is not valid before ${from}, so new connections fail. Check the clocks`;
-    if (nowMs > untilMs) return `the certificate in ${file} expired at ${until}, so new connections fail. ${cure}`;
+    if (nowMs > untilMs) return `the certificate in ${file} expired at ${until}, so new connections fail. ${remedy}`;
     const isNearEnd = untilMs - nowMs < Math.min(WARNING_MS_MAX, (untilMs - fromMs) * WARNING_SHARE);
-    return isNearEnd ? `the certificate in ${file} expires at ${until}. ${cure}` : undefined;
+    return isNearEnd ? `the certificate in ${file} expires at ${until}. ${remedy}` : undefined;
   }
 
   #poll(): void {

@@ -14,7 +14,7 @@ const SCHEMAS: Readonly<Record<string, Schema>> = {
       type: { type: 'string' },
       title: { type: 'string', description: 'The kind of problem, such as NOT_FOUND.' },
       status: { type: 'integer' },
-      detail: { type: 'string', description: 'The cause, and the cure where there is one.' },
+      detail: { type: 'string', description: 'The cause, and the remedy where there is one.' },
       instance: { type: 'string', description: 'The path of the request.' },
       reason: { type: 'string', description: 'The typed reason, such as RATE_LIMITED. Absent if the title says all.' },
       metadata: { type: 'object', additionalProperties: { type: 'string' }, description: 'The data of the reason.' },

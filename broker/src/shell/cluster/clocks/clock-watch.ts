@@ -49,7 +49,7 @@ export interface ClockStatus {
   /** Positive when it is ahead. Undefined when it was not compared. */
   readonly offsetMs: number | undefined;
   readonly timeZone: string | undefined;
-  /** What is wrong with clock or zone, and the cure. Empty when nothing is. */
+  /** What is wrong with clock or zone, and the remedy. Empty when nothing is. */
   readonly problem: string;
 }
 

@@ -9,7 +9,7 @@ export const PROTOCOL_VERSIONS = { min: 2, max: 2 } as const;
 
 /** The name of `--partitions` in {@link Hello.mustMatch}. */
 export const FIRST_PARTITIONS = 'number of partitions';
-const PARTITIONS_CURE = ". Give --partitions the number that the cluster began with, also after 'millrace admin add-partitions'";
+const PARTITIONS_REMEDY = ". Give --partitions the number that the cluster began with, also after 'millrace admin add-partitions'";
 
 /** What a member says about itself. */
 export interface Hello {
@@ -92,8 +92,8 @@ export function problemBetween(own: Hello, other: Hello): string | undefined {
     return `${ours} speaks the versions ${own.protocolMin} to ${own.protocolMax} of the protocol between brokers, and ${theirs} the versions ${other.protocolMin} to ${other.protocolMax}`;
   for (const [name, value] of Object.entries(own.mustMatch)) {
     const their = Object.hasOwn(other.mustMatch, name) ? other.mustMatch[name] : value;
-    const cure = name === FIRST_PARTITIONS ? PARTITIONS_CURE : '';
-    if (their !== value) return `${ours} has the ${name} '${value}', and ${theirs} has '${their}': they must be equal${cure}`;
+    const remedy = name === FIRST_PARTITIONS ? PARTITIONS_REMEDY : '';
+    if (their !== value) return `${ours} has the ${name} '${value}', and ${theirs} has '${their}': they must be equal${remedy}`;
   }
   return foreignBetween(own, other) ?? levelsBetween(own, other);
 }

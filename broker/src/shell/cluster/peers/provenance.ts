@@ -44,21 +44,21 @@ export interface NamedProvenance extends Provenance {
 
 /** Returns why two members belong to different clusters, or undefined. Both come to the same result. */
 export function foreignProblem(own: NamedProvenance, other: NamedProvenance): string | undefined {
-  const cure = 'Start the broker that has the wrong volume with its own data folder, or with an empty one';
+  const remedy = 'Start the broker that has the wrong volume with its own data folder, or with an empty one';
   if (!areForeign(own, other)) {
     // A member that has too little in common with it to tell must not give it a vote.
     const outvoted = [own, other].find((member) => member.isOutvoted === true && isUnnamed(member));
     return (
-      outvoted && `a data folder belongs to another cluster: the log of ${outvoted.name} differs from those of several brokers. ${cure}`
+      outvoted && `a data folder belongs to another cluster: the log of ${outvoted.name} differs from those of several brokers. ${remedy}`
     );
   }
   if (haveDifferentLogs(own, other))
-    return `a data folder belongs to another cluster: the logs of ${own.name} and ${other.name} have different entries at the same positions. ${cure}`;
+    return `a data folder belongs to another cluster: the logs of ${own.name} and ${other.name} have different entries at the same positions. ${remedy}`;
   const describe = ({ name, identity }: NamedProvenance): string =>
     identity === undefined
       ? `${name} has data of an earlier release without a cluster identity`
       : `${name} has the cluster identity ${identity}`;
-  return `a data folder belongs to another cluster: ${describe(own)}, and ${describe(other)}. ${cure}`;
+  return `a data folder belongs to another cluster: ${describe(own)}, and ${describe(other)}. ${remedy}`;
 }
 
 function areForeign(one: Provenance, other: Provenance): boolean {

@@ -107,7 +107,7 @@ describe('a broker without data', () => {
     expect([withData.isFirst, empty.isFirst]).toEqual([true, false]);
   });
 
-  it('learns the cure when it is refused for its number of partitions, and does not speak of a new cluster', async () => {
+  it('learns the remedy when it is refused for its number of partitions, and does not speak of a new cluster', async () => {
     const cluster = new TestCluster();
     await cluster.start(0, true);
     const { lines } = await cluster.start(1, false, 3, '6');

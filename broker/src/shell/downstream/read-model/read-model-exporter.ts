@@ -165,9 +165,9 @@ function keepDeleting(
 }
 
 function shortenedWarning({ roomBytes }: Retention, ageMs: number): string {
-  const [cause, cure] =
+  const [cause, remedy] =
     roomBytes === undefined
       ? ['the history has reached the size in --keep', 'raise that size']
       : ['the disk has less free space than --keep-free-percent', 'free space'];
-  return `${cause}, so runs and instances are deleted early, ${Math.ceil(ageMs / 60_000)} min after their end: ${cure}, or shorten the time in --keep`;
+  return `${cause}, so runs and instances are deleted early, ${Math.ceil(ageMs / 60_000)} min after their end: ${remedy}, or shorten the time in --keep`;
 }

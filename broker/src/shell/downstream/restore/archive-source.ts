@@ -209,9 +209,10 @@ async function hasChunkUpTo(partition: PartitionCatalogue, run: LogRun, position
 }
 
 function incomplete(store: ArchiveStore, timeline: TimelineCatalogue, what: string): RestoreError {
-  const cure = timeline.ranges.length === 0 ? '' : ' Choose one of these times with --to, or take all that fits together with --to latest.';
+  const remedy =
+    timeline.ranges.length === 0 ? '' : ' Choose one of these times with --to, or take all that fits together with --to latest.';
   return new RestoreError(
-    `the archive ${store.location} is incomplete: ${what}. ${describeRanges([timeline])}${cure}${describeDamage([timeline])}`,
+    `the archive ${store.location} is incomplete: ${what}. ${describeRanges([timeline])}${remedy}${describeDamage([timeline])}`,
   );
 }
 

@@ -117,12 +117,12 @@ function causesOf(positions: readonly number[]): readonly Cause[] {
 
 /** `timeMs`: when the partition got the command; undefined if that is before its oldest base. */
 function noCut({ source }: Section, { partitionId, position }: Cause, timeMs: number | undefined): RestoreError {
-  const cure =
+  const remedy =
     timeMs === undefined
       ? 'choose a later --to, or use copies that were taken while all brokers were stopped'
       : `the last consistent point is much earlier; restore it with --to ${timeText(timeMs - 1)}`;
   return new RestoreError(
-    `the partitions do not fit together: partition ${source.partitionId} depends on position ${position} of partition ${partitionId}, which cannot be restored: ${cure}`,
+    `the partitions do not fit together: partition ${source.partitionId} depends on position ${position} of partition ${partitionId}, which cannot be restored: ${remedy}`,
   );
 }
 

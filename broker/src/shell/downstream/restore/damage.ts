@@ -38,9 +38,9 @@ async function checkReach(store: ArchiveStore, point: RestorePoint, damage: Dama
   if (to !== undefined && to === point.to) return;
   // The log before that time may have further damage.
   if (to !== undefined) await computeCut(await archiveSource(store, { ...point, to }, damage), () => () => undefined);
-  const cure =
+  const remedy =
     to === undefined
       ? 'No earlier time can be restored'
       : `The latest time that can be restored without it is --to ${timeText(to)}. Or take all that fits together with --to latest`;
-  throw new RestoreError([...damage.values(), cure].join('\n'));
+  throw new RestoreError([...damage.values(), remedy].join('\n'));
 }

@@ -2,7 +2,7 @@
 import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
 import type { LogBatch } from '../../partition/log/batch.ts';
 
-/** A restore cannot be done. The message names the cause and the cure. */
+/** A restore cannot be done. The message names the cause and the remedy. */
 export class RestoreError extends Error {
   override readonly name = 'RestoreError';
 }

@@ -11,8 +11,8 @@ import { jumpFrom } from '../../downstream/restore/jump.ts';
 import { Backoff } from '../../platform/backoff.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { sleep } from '../../platform/timers.ts';
-import { lastResort, replacementOf } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
+import { lastResort, replacementOf } from '../fleet/remedies.ts';
 import type { Fleet, Inspection, MemberCluster } from '../service/context/cluster-link.ts';
 import type { FleetService, ListAfterwards } from '../service/context/fleet-service.ts';
 import { type Refusal, refuse } from '../service/requests/refusal.ts';
@@ -256,8 +256,8 @@ function refuseMovedHome({ id, addresses: [address] }: FleetEntry): Refusal {
 }
 
 function homeFailure(home: FleetEntry, { code, problem }: Refusal): Refusal {
-  const cure = code === status.UNAVAILABLE ? `: bring it back. ${lastResort('force-home ID')}, and names its successor` : '';
-  return refuse(code, `the list is changed by cluster ${home.id}, the home, but ${problem}${cure}`);
+  const remedy = code === status.UNAVAILABLE ? `: bring it back. ${lastResort('force-home ID')}, and names its successor` : '';
+  return refuse(code, `the list is changed by cluster ${home.id}, the home, but ${problem}${remedy}`);
 }
 
 function listOf(survey: Survey): ListClustersResponse {

@@ -4,7 +4,7 @@ import type { ClusterRemainder } from '@millrace/proto/v1/fleet';
 import { entryOf, type FleetEntry, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { lastResort } from '../fleet/cures.ts';
+import { lastResort } from '../fleet/remedies.ts';
 import type { Inspection } from '../service/context/cluster-link.ts';
 import { type Refusal, refuse } from '../service/requests/refusal.ts';
 import type { Clusters } from './clusters.ts';

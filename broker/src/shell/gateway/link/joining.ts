@@ -75,20 +75,20 @@ export async function candidateOf(clusters: Clusters, spec: ClusterSpec): Promis
   if (!isProblem(found)) return found;
   if (found.code === status.FAILED_PRECONDITION)
     return refuse(found.code, `the cluster at ${given.addresses[0]} cannot be used: ${found.problem}`);
-  const cure = 'start it, and name an address that the brokers of the other clusters reach';
-  return refuse(status.UNAVAILABLE, `the cluster at ${given.addresses[0]} does not answer (${found.problem}): ${cure}`);
+  const remedy = 'start it, and name an address that the brokers of the other clusters reach';
+  return refuse(status.UNAVAILABLE, `the cluster at ${given.addresses[0]} does not answer (${found.problem}): ${remedy}`);
 }
 
 /** Two clusters with one id would give out the same keys. */
 export function refuseSameId(first: FleetEntry, second: FleetEntry): Refusal {
   const foreign = [first, second].find(({ isForeign }) => isForeign);
-  const cure =
+  const remedy =
     foreign === undefined
       ? 'start the new one with another --cluster-id and an empty data folder, or add it with --foreign'
       : `start the new one with another --cluster-id, so that the keys of ${foreign.addresses[0]} stay valid; or, if no client holds one of them, add that cluster with --foreign-id`;
   return refuse(
     status.ALREADY_EXISTS,
-    `the clusters at ${first.addresses[0]} and ${second.addresses[0]} both have the id ${first.id}: ${cure}`,
+    `the clusters at ${first.addresses[0]} and ${second.addresses[0]} both have the id ${first.id}: ${remedy}`,
   );
 }
 
@@ -121,8 +121,8 @@ async function refuseMixture(clusters: Clusters, addresses: readonly string[]): 
     return { address: addresses[index], owner: `${seen.report.clusterId} ${seen.origin}` };
   });
   const other = places.find(({ owner }) => owner !== places[0]?.owner);
-  const cure = 'name the gateways of one cluster only, and each further cluster by itself';
-  return other && invalid(`${places[0]?.address} and ${other.address} belong to different clusters: ${cure}`);
+  const remedy = 'name the gateways of one cluster only, and each further cluster by itself';
+  return other && invalid(`${places[0]?.address} and ${other.address} belong to different clusters: ${remedy}`);
 }
 
 function inspectAt(clusters: Clusters, address: string): Promise<Inspection | Refusal> {

@@ -1,9 +1,9 @@
-/** Decides whether a cluster is the one that the list means, and whether it may join. Each problem names its cure. */
+/** Decides whether a cluster is the one that the list means, and whether it may join. Each problem names its remedy. */
 
 import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol/fleet-list.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { LEVELS } from '../../../core/protocol/levels.ts';
-import { FORMER_TIMELINE, replacementOf } from '../fleet/cures.ts';
+import { FORMER_TIMELINE, replacementOf } from '../fleet/remedies.ts';
 import type { Inspection } from '../service/context/cluster-link.ts';
 import { settingsProblem } from './shared-settings.ts';
 
@@ -24,12 +24,12 @@ export function fleetIdOf({ fleet, report }: Inspection): string | undefined {
 /** Why what answers at the addresses of an entry is another cluster. */
 export function identityProblem({ fleetId, homeId }: FleetList, entry: FleetEntry, seen: Inspection): string | undefined {
   const { clusterId, identity } = seen.report;
-  const cure = `or run ${replacementOf(entry.id, homeId)}`;
+  const remedy = `or run ${replacementOf(entry.id, homeId)}`;
   if (clusterId !== entry.id)
-    return `the address of ${nameOf(entry)} leads to cluster ${clusterId}: give the right one to 'millrace clusters add', ${cure}`;
+    return `the address of ${nameOf(entry)} leads to cluster ${clusterId}: give the right one to 'millrace clusters add', ${remedy}`;
   if ((fleetIdOf(seen) ?? fleetId) !== fleetId) return otherFleetProblem(entry);
   if (entry.identity === '' || entry.identity === identity) return undefined;
-  return `${nameOf(entry)} is not the cluster that has joined, for example because its data folder is new: start it with its data, ${cure}`;
+  return `${nameOf(entry)} is not the cluster that has joined, for example because its data folder is new: start it with its data, ${remedy}`;
 }
 
 /** Why the fleet does not work with what answers at the addresses of an entry. */
@@ -37,8 +37,8 @@ export function memberProblem(list: FleetList, entry: FleetEntry, seen: Inspecti
   const problem = identityProblem(list, entry, seen) ?? oldLevelProblem(entry, seen);
   if (problem !== undefined || entry.identity === '' || Number(seen.report.timeline) === entry.timeline) return problem;
   if (Number(seen.report.timeline) < entry.timeline) return `${nameOf(entry)}: ${FORMER_TIMELINE}`;
-  const cure = entry.id === list.homeId ? "force-home ID' with the cluster that has the newest deployments" : `activate ${entry.id}'`;
-  return `${nameOf(entry)} was restored from a backup, and has lost what came after it: to accept that, run 'millrace clusters ${cure}`;
+  const remedy = entry.id === list.homeId ? "force-home ID' with the cluster that has the newest deployments" : `activate ${entry.id}'`;
+  return `${nameOf(entry)} was restored from a backup, and has lost what came after it: to accept that, run 'millrace clusters ${remedy}`;
 }
 
 function oldLevelProblem(place: Place, { report: { level } }: Inspection): string | undefined {

@@ -11,7 +11,7 @@ import { status } from '../../../core/protocol/status.ts';
 import { HELD_HASHES_MAX } from '../../../core/protocol/text-owner.ts';
 import type { Member } from '../../cluster/member.ts';
 import type { Timers } from '../../platform/timers.ts';
-import { pausedProblem } from '../fleet/cures.ts';
+import { pausedProblem } from '../fleet/remedies.ts';
 import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/context/cluster-link.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/requests/refusal.ts';
 import { type Located, locateInCluster } from '../service/routing/moved-keys.ts';

@@ -116,7 +116,7 @@ export class RemoteCluster implements MemberCluster {
     // A broker that stands still keeps its connection, and one that is cut off from its cluster answers for ever.
     if (isAnswer ? reason?.name === 'NO_LEADERS' : code === status.DEADLINE_EXCEEDED) this.channel.reset(problem);
     if (code !== status.PERMISSION_DENIED && code !== status.UNAUTHENTICATED) return refuse(code, problem, reason);
-    const cure = "start the brokers with --fleet-credentials-file or --fleet-tls-certificate of a user who may 'forward' there";
-    return refuse(status.FAILED_PRECONDITION, `it refuses the brokers of other clusters (${problem}): ${cure}`);
+    const remedy = "start the brokers with --fleet-credentials-file or --fleet-tls-certificate of a user who may 'forward' there";
+    return refuse(status.FAILED_PRECONDITION, `it refuses the brokers of other clusters (${problem}): ${remedy}`);
   }
 }

@@ -4,8 +4,8 @@ import { entryOf, type FleetEntry, isLinked } from '../../../core/protocol/fleet
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { lastResort } from '../fleet/cures.ts';
 import { locateAt } from '../fleet/locate-keys.ts';
+import { lastResort } from '../fleet/remedies.ts';
 import type { Inspection, MemberCluster } from '../service/context/cluster-link.ts';
 import { type Refusal, refuse } from '../service/requests/refusal.ts';
 import type { Locate } from '../service/routing/moved-keys.ts';
@@ -80,9 +80,9 @@ async function refuseCopies(
 }
 
 function refuseUnsure(silent: FleetEntry, returning: FleetEntry): Refusal {
-  const cure = silent === returning ? 'try again' : `bring it back. ${lastResort(`lost ${silent.id}`)}`;
+  const remedy = silent === returning ? 'try again' : `bring it back. ${lastResort(`lost ${silent.id}`)}`;
   return refuse(
     status.UNAVAILABLE,
-    `not all partitions of ${nameOf(silent)} answer, so nobody knows whether cluster ${returning.id} has copies of moved instances: ${cure}`,
+    `not all partitions of ${nameOf(silent)} answer, so nobody knows whether cluster ${returning.id} has copies of moved instances: ${remedy}`,
   );
 }

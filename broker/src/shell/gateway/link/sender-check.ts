@@ -107,15 +107,15 @@ export class SenderCheck {
 }
 
 function refusalOf(sender: LinkSenderId, entry: FleetEntry, found: { readonly processId: string } | Refusal): Refusal | undefined {
-  const cure = "If the cluster has a new address, run 'millrace clusters add ADDRESS'";
+  const remedy = "If the cluster has a new address, run 'millrace clusters add ADDRESS'";
   if (isProblem(found))
     return refuse(
       status.UNAVAILABLE,
-      `${nameOf(entry)} does not confirm that the sender is its broker (${found.problem}), and is asked again. ${cure}`,
+      `${nameOf(entry)} does not confirm that the sender is its broker (${found.problem}), and is asked again. ${remedy}`,
     );
   if (found.processId === sender.processId) return undefined;
   return refuse(
     status.FAILED_PRECONDITION,
-    `the sender is a clone: another process is broker ${sender.nodeId} of ${nameOf(entry)}. If this broker runs on a copy of a data folder, stop it. ${cure}`,
+    `the sender is a clone: another process is broker ${sender.nodeId} of ${nameOf(entry)}. If this broker runs on a copy of a data folder, stop it. ${remedy}`,
   );
 }

@@ -3,7 +3,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { sleep } from '../../platform/timers.ts';
-import { lastResort } from '../fleet/cures.ts';
+import { lastResort } from '../fleet/remedies.ts';
 import type { ServiceContext } from '../service/context/gateway-context.ts';
 import type { WrittenCommand } from '../service/context/submit.ts';
 import { Submission } from '../service/dispatch/submission.ts';

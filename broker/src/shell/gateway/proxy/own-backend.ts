@@ -120,8 +120,8 @@ export class OwnBackend implements ClusterBackend {
   #ended(stream: ForwardStream, failure: CallFailure | undefined): void {
     if (stream !== this.#stream) return this.#retired?.();
     const isDenied = failure?.code === status.UNAUTHENTICATED || failure?.code === status.PERMISSION_DENIED;
-    const cure = isDenied ? '. Give the proxy --fleet-credentials-file or --fleet-tls-certificate, with a name that may `forward`' : '';
-    this.#leave(`${failure?.problem ?? 'it has ended the stream'}${cure}`);
+    const remedy = isDenied ? '. Give the proxy --fleet-credentials-file or --fleet-tls-certificate, with a name that may `forward`' : '';
+    this.#leave(`${failure?.problem ?? 'it has ended the stream'}${remedy}`);
   }
 
   /** The loss of a stream that has worked says nothing about the other brokers, so one of them is tried at once. */

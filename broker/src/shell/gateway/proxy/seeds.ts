@@ -96,17 +96,17 @@ function unanswered({ addresses }: Seed, { code, problem }: CallFailure): SeedPr
   const name = `the cluster at ${addresses.join('+')}`;
   if (code !== status.UNAUTHENTICATED && code !== status.PERMISSION_DENIED)
     return { problem: `no cluster has sent the list of a fleet, and founding one needs ${name}: ${problem}`, isLasting: false };
-  const cure = 'Give the proxy --fleet-credentials-file or --fleet-tls-certificate, with a name that may `forward`';
-  return { problem: `${name} refuses this proxy: ${problem}. ${cure}`, isLasting: true };
+  const remedy = 'Give the proxy --fleet-credentials-file or --fleet-tls-certificate, with a name that may `forward`';
+  return { problem: `${name} refuses this proxy: ${problem}. ${remedy}`, isLasting: true };
 }
 
 function sameId(first: Seed & { readonly id: number }, second: Seed, all: readonly { readonly id: number }[]): SeedProblem {
   const [one, other] = [first.addresses.join('+'), second.addresses.join('+')];
   let free = 0;
   while (all.some(({ id }) => id === free)) free++;
-  const cure = `Start one of them with --cluster-id ${free} and an empty data folder. If both addresses lead to one cluster, write ${one}+${other}`;
+  const remedy = `Start one of them with --cluster-id ${free} and an empty data folder. If both addresses lead to one cluster, write ${one}+${other}`;
   return {
-    problem: `the clusters at ${one} and ${other} both have the id ${first.id}, so their keys would collide. ${cure}`,
+    problem: `the clusters at ${one} and ${other} both have the id ${first.id}, so their keys would collide. ${remedy}`,
     isLasting: true,
   };
 }

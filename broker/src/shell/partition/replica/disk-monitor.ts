@@ -131,7 +131,7 @@ export class DiskMonitor {
     return this.#isFull || queuedBytes > this.#commandBytes ? DISK_FULL_REASON + this.#cause : undefined;
   }
 
-  /** Follows {@link refusal}, for a command that may use up a `share` of the reserves: 0 for new work, and Infinity for a cure. */
+  /** Follows {@link refusal}, for a command that may use up a `share` of the reserves: 0 for new work, and Infinity for a remedy. */
   allowanceRefusal(share: number, bytes = 0, queuedBytes = 0): string | undefined {
     if (this.#isForEvents) return DISK_FULL_REASON + this.#cause;
     if (share > 1 || !(this.#isFull || queuedBytes > this.#commandBytes)) return undefined;

@@ -35,7 +35,7 @@ export function replicaStatus(
     role: role === 'leader' && (state.kind !== 'leading' || loop?.isOpen !== true) ? 'follower' : role,
     term,
     health: damage !== undefined && health === 'healthy' ? 'unhealthy' : health,
-    reason: damage === undefined ? reason : withCure(damage, consensus),
+    reason: damage === undefined ? reason : withRemedy(damage, consensus),
     ...(damage !== undefined && !consensus.isAlone && { needsCopy: true }),
     bannedInstances,
     ...(awaitedPartitions && { awaitedPartitions }),
@@ -57,7 +57,7 @@ function changedCountOf({ partition: { addition }, removal }: State): Pick<Parti
   return addition?.isComplete === true && removal.open === undefined ? { partitionCount: addition.value.partitionCount } : undefined;
 }
 
-export function withCure(damage: string, { isAlone }: Pick<Consensus, 'isAlone'>): string {
+export function withRemedy(damage: string, { isAlone }: Pick<Consensus, 'isAlone'>): string {
   return isAlone
     ? `${damage}. No other broker has this partition: check the disk, and restore a backup with 'millrace restore'`
     : `${damage}. This replica gets a new copy as soon as the healthy ones are a majority. Check the disk`;

@@ -34,7 +34,7 @@ import { type ExportSource, LogExportSource } from './records/export-source.ts';
 import { type CommittedLog, LogRecordReader } from './records/record-reader.ts';
 import type { ReplicaHealth } from './replica-health.ts';
 import { type ReplicaEvent, type ReplicaState, standingOf, transition } from './replica-state.ts';
-import { replicaStatus, withCure } from './replica-status.ts';
+import { replicaStatus, withRemedy } from './replica-status.ts';
 import { SnapshotReceiver } from './snapshot/snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot/snapshot-transfer.ts';
 import type { ReplicaParts } from './state/log-and-state.ts';
@@ -305,7 +305,7 @@ export class Replica implements Partition, CommittedLog {
 
   #fail(cause: string): void {
     const { damage } = this.#contents;
-    const reason = damage === undefined ? cause : withCure(damage, this.consensus);
+    const reason = damage === undefined ? cause : withRemedy(damage, this.consensus);
     if (this.#state.failure === undefined) this.#health.failed(reason);
     this.#move({ kind: 'fail', reason });
     this.#options.roleChanged?.();

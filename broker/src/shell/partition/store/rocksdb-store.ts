@@ -369,8 +369,8 @@ class RocksStore implements StateStore {
 
   #fail(action: string, error: unknown): StoreProblem {
     this.#noteDamage(error);
-    const cure = 'check the disk, and restore a backup if no other broker has the partition';
-    if (this.damage !== undefined) this.#failure ??= { kind: 'corrupt', problem: `the state store is damaged (${this.damage}): ${cure}` };
+    const remedy = 'check the disk, and restore a backup if no other broker has the partition';
+    if (this.damage !== undefined) this.#failure ??= { kind: 'corrupt', problem: `the state store is damaged (${this.damage}): ${remedy}` };
     const problem = `the state store cannot be ${action}: ${String(error)}. It accepts nothing more until a restart`;
     this.#failure ??= { kind: 'io', problem };
     return this.#failure;

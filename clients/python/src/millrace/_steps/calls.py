@@ -45,8 +45,8 @@ def call_of(
     """
     given = {name: value for name, value in options.items() if value is not None}
     for name in given.keys() - {"timeout", *CallOptions.__optional_keys__}:
-        cure = "Use job.enqueue" if name in _ONLY_OF_ENQUEUE else "See CallOptions"
-        raise TypeError(f"Expected an option of a call, but got {name!r}. {cure}")
+        remedy = "Use job.enqueue" if name in _ONLY_OF_ENQUEUE else "See CallOptions"
+        raise TypeError(f"Expected an option of a call, but got {name!r}. {remedy}")
     if bool(job) == bool(process):
         raise ValueError("Expected either a job or a process, as in call(name, 'send-mail')")
     if not job:

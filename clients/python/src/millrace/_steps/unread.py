@@ -53,10 +53,10 @@ class Unread:
         first = next(iter(self))
         if first.name.startswith(SEALED):
             return "Its journal is sealed. Give the worker or its client the option 'codec'"
-        missing, cure = str(first), "guard the change with job.patched"
+        missing, remedy = str(first), "guard the change with job.patched"
         if (patch := self.patch) is not None:
-            missing, cure = f"the patch {patch!r}", "keep the call with deprecated=True"
+            missing, remedy = f"the patch {patch!r}", "keep the call with deprecated=True"
         return (
             f"Its journal has {missing}, which the handler does not ask for. Run a worker with "
-            f"the code that wrote it, or {cure}"
+            f"the code that wrote it, or {remedy}"
         )

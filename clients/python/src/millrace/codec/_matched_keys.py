@@ -9,7 +9,7 @@ lazy from millrace.codec._secrets import Secrets
 lazy from millrace.codec._subjects import Subjects
 
 _PLACE = "an id, key, code or name"
-_CURE = "Use an id that is no secret, such as the subject"
+_REMEDY = "Use an id that is no secret, such as the subject"
 
 
 def note_sealed(packed: object, subjects: Subjects, secrets: Secrets, sealed: str = "") -> None:
@@ -30,7 +30,7 @@ def check_keys(keys: Iterable[object], secrets: Secrets, *, refuses: bool) -> No
         name = secrets.name_in(key)
         if name and refuses:
             problem = f"Expected no sealed value in {_PLACE}, which stays plain"
-            raise CodecError("malformed", f"{problem}, but found that of {name!r}. {_CURE}")
+            raise CodecError("malformed", f"{problem}, but found that of {name!r}. {_REMEDY}")
         if name or secrets.are_in(key):
             problem = f"The broker stores {_PLACE} in plain, and it seems to have a sealed value"
-            warn_once(f"{problem}. {_CURE}")
+            warn_once(f"{problem}. {_REMEDY}")

@@ -61,8 +61,8 @@ class Subjects:
         )
         if subject is None:
             reason = f"Expected a subject whose key seals {name!r}, but there is none"
-            cure = f"Add the variable {self.name!r} to the same variables"
-            raise CodecError("no-subject", f"{reason}. {cure}")
+            remedy = f"Add the variable {self.name!r} to the same variables"
+            raise CodecError("no-subject", f"{reason}. {remedy}")
         return subject
 
     def of_step(self, result: object = None) -> str | None:

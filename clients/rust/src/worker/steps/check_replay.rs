@@ -41,7 +41,7 @@ pub struct Departure {
     pub key: i64,
     /// Its id, if it has one.
     pub id: Option<String>,
-    /// The cause and the cure.
+    /// The cause and the remedy.
     pub problem: String,
 }
 

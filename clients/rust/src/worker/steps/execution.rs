@@ -86,12 +86,12 @@ impl Execution {
         if name.starts_with(SEALED) {
             return Some("the worker refused the run: its journal is sealed, and only a codec can read it. Give the client one".to_owned());
         }
-        let (missing, cure) = match self.unread_patch() {
+        let (missing, remedy) = match self.unread_patch() {
             Some(patch) => (format!("the patch '{patch}'"), "keep it with job.deprecated_patch"),
             None => (label_of(*kind, name), "guard the change with job.patched"),
         };
         let problem = format!("its journal has {missing}, which the handler does not ask for");
-        Some(format!("the worker refused the run: {problem}. Run a worker with the code that wrote it, or {cure}"))
+        Some(format!("the worker refused the run: {problem}. Run a worker with the code that wrote it, or {remedy}"))
     }
 
     /// The answer of a patch. If there is none yet, the handler is woken when there is.

@@ -297,8 +297,8 @@ impl Run {
         let Request { id, has_timeout, .. } = &self.requests[&number];
         if !has_timeout {
             let problem = "an earlier run has dropped it and has gone on, but this one still waits for it";
-            let cure = "Limit it with Tries::timeout, Wait::timeout or CallOptions::timeout, or take it out of the handler";
-            self.stop(format!("the worker refused {}: {problem}. {cure}", label_of(id.0, &id.1)), true);
+            let remedy = "Limit it with Tries::timeout, Wait::timeout or CallOptions::timeout, or take it out of the handler";
+            self.stop(format!("the worker refused {}: {problem}. {remedy}", label_of(id.0, &id.1)), true);
             return None;
         }
         old.dropped.remove(&number);

@@ -92,8 +92,8 @@ impl Replay {
         let Some(position) = missing.first() else { return Ok(noted.into_iter().rev().collect()) };
         let (name, mut run) = (self.step_at(*position).name, self.lock());
         let cause = run.stopped.take().map_or_else(|| "the replay has not come to it with an undo".to_owned(), |stop| stop.problem);
-        let cure = "Deploy code that has it. If the run has an incident, retry it, or cancel it again to end it without undo";
-        let problem = format!("the worker cannot undo the step '{name}': {cause}. {cure}");
+        let remedy = "Deploy code that has it. If the run has an incident, retry it, or cancel it again to end it without undo";
+        let problem = format!("the worker cannot undo the step '{name}': {cause}. {remedy}");
         run.stop(problem.clone(), true);
         Err(JobError::stopped(&problem))
     }
@@ -116,8 +116,8 @@ impl Replay {
         let pause = (is_counted && is_retried).then(|| plan.pause_after(count).max(error.backoff().unwrap_or_default()));
         let mut names: Vec<_> = left.iter().take(NAMED_UNDOS_MAX).map(|position| format!("'{}'", self.step_at(*position).name)).collect();
         names.extend((left.len() > NAMED_UNDOS_MAX).then(|| format!("{} more", left.len() - NAMED_UNDOS_MAX)));
-        let cure = format!("Fix the cause and retry the run. Canceling it now ends it without the undo of {}", names.join(", "));
-        let message = format!("The undo of '{}' failed: {}. {cure}", step.name, error.to_string().trim_end_matches('.'));
+        let remedy = format!("Fix the cause and retry the run. Canceling it now ends it without the undo of {}", names.join(", "));
+        let message = format!("The undo of '{}' failed: {}. {remedy}", step.name, error.to_string().trim_end_matches('.'));
         let error = if is_counted { JobError::permanent(message) } else { error.reworded(message) };
         let entry = is_counted.then(|| new_step(JournalEntry { value: retry_mark(is_retried).to_owned(), ..failed }, took));
         Undone { entry, error: Some(error), pause }

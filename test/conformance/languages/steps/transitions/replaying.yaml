@@ -67,7 +67,7 @@
   plan: [step: pay, step: ship]
   expect: { state: completed, effects: ship:1 }
 
-- case: an added step hands the run back, and a patch cures it
+- case: an added step hands the run back, and a patch fixes it
   event: check refuses
   next: ending
   run: { onExhausted: fail }

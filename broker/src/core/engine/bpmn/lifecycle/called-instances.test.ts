@@ -56,7 +56,7 @@ test('an incident shows the whole way from the first caller to its element', () 
   });
 });
 
-test('unchanged files that are deployed together cure the incident that asks for it', () => {
+test('unchanged files that are deployed together fix the incident that asks for it', () => {
   const partition = new OnePartition();
   const files = {
     'caller.bpmn': named('caller', between('c', call('c', 'callee', 'deployment'))),

@@ -74,7 +74,7 @@ test('a planned promotion before the resume keeps the loss, and a second resume 
   expect(fleet.started()).toEqual([3, 4]);
 });
 
-test('a schedule whose job type has lost its process names the cure', () => {
+test('a schedule whose job type has lost its process names the remedy', () => {
   const fleet = new SchedulingFleet();
   fleet.becomeHome();
   fleet.submit(0, 'DEPLOYMENT', 'CREATE', { resources: [jobResource('mail')] });

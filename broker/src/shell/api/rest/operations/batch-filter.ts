@@ -29,11 +29,11 @@ export function batchFilter<C extends 'processInstances' | 'incidents'>(
   if (oversized !== undefined) throw invalidRequest(oversized.problem);
   const empty = emptyPart(filter, 'filter', PADS_LISTS.test(request.header('user-agent') ?? ''));
   if (empty === undefined) return filter as Filter<C>;
-  const cure =
+  const remedy =
     empty === 'filter'
       ? 'to act on all, use {"state": "ACTIVE"}'
       : 'give it a value. If your program has found nothing to change, do not send the request';
-  throw invalidRequest(`'${empty}' is empty, and an empty condition would select everything: ${cure}`);
+  throw invalidRequest(`'${empty}' is empty, and an empty condition would select everything: ${remedy}`);
 }
 
 /**

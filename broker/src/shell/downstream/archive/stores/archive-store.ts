@@ -1,6 +1,6 @@
 /** Where an archive is kept: objects with keys, in a folder or in an object store. */
 
-/** The archive cannot be used. The message names the cause and the cure. */
+/** The archive cannot be used. The message names the cause and the remedy. */
 export class ArchiveError extends Error {
   override readonly name = 'ArchiveError';
 }

@@ -15,7 +15,7 @@ const UNFINISHED_MS_MAX = 3_600_000;
 /** How file systems without hard links refuse one. */
 const NO_LINKS: readonly string[] = ['EPERM', 'ENOTSUP', 'ENOSYS', 'EISDIR'];
 
-const CURES: Readonly<Record<string, string>> = {
+const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'free some space on its disk',
   EACCES: 'check its permissions',
   EROFS: 'mount it for writing',
@@ -104,7 +104,7 @@ export class FolderStore implements ArchiveStore {
       } catch (error) {
         const code = diskErrorCode(error);
         throw new ArchiveError(
-          `cannot ${action} in the archive ${this.location} (${code}): ${CURES[code] ?? 'check the folder and its disk'}`,
+          `cannot ${action} in the archive ${this.location} (${code}): ${REMEDIES[code] ?? 'check the folder and its disk'}`,
         );
       }
     });

@@ -11,7 +11,7 @@ interface SdkError {
 }
 
 /** The first row that matches the code and the message counts. Stores differ in their codes, and some say the cause only in words. */
-const CURES: readonly (readonly [RegExp, string])[] = [
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^NoSuchBucket/, 'create the bucket, or correct its name'],
   [
     /^(ExpiredToken|InvalidToken|TokenRefreshRequired)/,
@@ -89,13 +89,13 @@ export function explained(failure: string, error: unknown): ArchiveError {
   const { name, message, code } = error as SdkError;
   const status = statusOf(error);
   const cause = `${code ?? name}: ${message.split('\n')[0]}`;
-  const cure = CURES.find(([pattern]) => pattern.test(cause))?.[1] ?? cureByStatus(error);
+  const remedy = REMEDIES.find(([pattern]) => pattern.test(cause))?.[1] ?? remedyByStatus(error);
   return status === 0
-    ? new ArchiveError(`${failure} (${cause}): ${cure}`)
-    : new StoreRefusal(`${failure} (HTTP ${status}, ${cause}): ${cure}`);
+    ? new ArchiveError(`${failure} (${cause}): ${remedy}`)
+    : new StoreRefusal(`${failure} (HTTP ${status}, ${cause}): ${remedy}`);
 }
 
-function cureByStatus(error: unknown): string {
+function remedyByStatus(error: unknown): string {
   const status = statusOf(error);
   if (status === 0) return 'check the endpoint, the region and the network';
   if (isThrottled(error)) return 'the store limits the rate of requests, so raise its limit if this lasts';

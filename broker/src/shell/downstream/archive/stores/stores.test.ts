@@ -54,7 +54,7 @@ test('hidden files are not of the archive, and a linked folder is found but neve
   expect(await keysIn('t/')).toEqual(['t/a/x', 't/b']);
 });
 
-test('a file in the place of the folder is named with the cure', async () => {
+test('a file in the place of the folder is named with the remedy', async () => {
   const file = newFolder();
   writeFileSync(file, '');
   await expect(new FolderStore(file).get('archive.json')).rejects.toThrow(`${file} (ENOTDIR): name a folder, not a file`);

@@ -27,7 +27,7 @@ interface Place {
 }
 
 /** By the codes of PostgreSQL. */
-const cures: Readonly<Record<string, (place: Place) => string>> = {
+const remedies: Readonly<Record<string, (place: Place) => string>> = {
   '28P01': ({ user, host, source }) => `PostgreSQL at ${host} refuses the password of '${user}': correct it in ${source}`,
   '28000': ({ user, host, source }) =>
     `PostgreSQL at ${host} does not let '${user}' in: correct the name in ${source}, or pg_hba.conf of the server`,
@@ -51,15 +51,15 @@ export function isUnreachable(error: Error): boolean {
   return UNREACHABLE.has(code) || (code === '' && /timeout|terminated|not queryable/i.test(error.message));
 }
 
-/** Returns an error whose message names the cause and the cure. */
+/** Returns an error whose message names the cause and the remedy. */
 export function explainedError(thrown: unknown, { hosts, settings }: PostgresAddress, source: string): Error {
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   const { user = '', dbname: database = user } = settings;
   const host = hosts.map(({ name, port }) => `${name}:${port}`).join(',');
   const code = codeOf(error);
   const explained = (message: string): Error => new Error(message, { cause: error });
-  const cure = cures[code];
-  if (cure !== undefined) return explained(cure({ host, user, database, source }));
+  const remedy = remedies[code];
+  if (remedy !== undefined) return explained(remedy({ host, user, database, source }));
   if (error.message.includes('password must be a string'))
     return new Error(`PostgreSQL at ${host} asks for a password: write it into ${source}, as in postgres://user:password@host/database`);
   if (isUnreachable(error))

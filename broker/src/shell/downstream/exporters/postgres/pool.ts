@@ -109,7 +109,7 @@ export class PostgresPool {
     return this.use(({ begin }) => begin(text));
   }
 
-  /** Returns an error whose message names the cause and the cure. */
+  /** Returns an error whose message names the cause and the remedy. */
   explained(error: unknown): Error {
     return explainedError(error, this.#address, this.#options.source);
   }

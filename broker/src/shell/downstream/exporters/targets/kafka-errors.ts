@@ -2,7 +2,7 @@
 import { causesOf } from '../error-text.ts';
 
 /** By the names that Kafka's protocol gives its errors. */
-const CURES: Readonly<Record<string, string>> = {
+const REMEDIES: Readonly<Record<string, string>> = {
   SASL_AUTHENTICATION_FAILED: "correct the options 'user', 'password' and 'mechanism'",
   UNSUPPORTED_SASL_MECHANISM: "name another one with the option 'mechanism'. Without TLS, PLAIN is used only if it is named",
   ILLEGAL_SASL_STATE: "this port wants no password: remove the option 'user', or name another port",
@@ -22,7 +22,7 @@ export function isUndecodable(error: unknown): boolean {
   );
 }
 
-/** Returns an error that says the innermost cause, with the cure. */
+/** Returns an error that says the innermost cause, with the remedy. */
 export function explainedKafkaError(error: unknown, brokers: readonly string[], topic: string): Error {
   const cause: Error & { apiId?: string; serverErrorMessage?: string | null; code?: string } =
     causesOf(error).at(-1) ?? new Error(String(error));
@@ -30,7 +30,7 @@ export function explainedKafkaError(error: unknown, brokers: readonly string[], 
   const ofNetwork = /CERT|UNABLE_TO_VERIFY/.test(code)
     ? "name the authority of its certificate with the option 'ca'"
     : "see whether it runs, and whether it wants the options 'tls', 'cert' or 'user'";
-  const cure = apiId === undefined ? ofNetwork : CURES[apiId];
+  const remedy = apiId === undefined ? ofNetwork : REMEDIES[apiId];
   const reason = (serverErrorMessage ?? message).trim().replace(/\.$/, '');
-  return new Error(`Kafka at ${brokers.join(',')}, topic '${topic}': ${reason}${apiId ? ` (${apiId})` : ''}${cure ? `: ${cure}` : ''}`);
+  return new Error(`Kafka at ${brokers.join(',')}, topic '${topic}': ${reason}${apiId ? ` (${apiId})` : ''}${remedy ? `: ${remedy}` : ''}`);
 }

@@ -11,7 +11,7 @@ const REQUEST_MS_MAX = 30_000;
 /** Characters of an answer that are shown as a reason. */
 const REASON_CHARACTERS_MAX = 500;
 
-const CURES: Readonly<Record<number, string>> = {
+const REMEDIES: Readonly<Record<number, string>> = {
   401: "correct the user and the password in the option 'url', or the option 'apiKey'",
   403: 'allow the user to manage index templates, and to create, write, list and delete the indexes',
 };
@@ -71,8 +71,8 @@ export class SearchServer {
     const json = jsonOf(answer);
     if (status < 300 && json !== undefined) return json;
     const reason = typeof json?.error === 'object' ? reasonOf(json.error) : answer.slice(0, REASON_CHARACTERS_MAX);
-    const cure = status < 400 ? "correct the option 'url': this is not the address of the server itself" : CURES[status];
-    throw new RefusedRequest(`${this.host} answered ${status} (${reason})${cure === undefined ? '' : `: ${cure}`}`, status);
+    const remedy = status < 400 ? "correct the option 'url': this is not the address of the server itself" : REMEDIES[status];
+    throw new RefusedRequest(`${this.host} answered ${status} (${reason})${remedy === undefined ? '' : `: ${remedy}`}`, status);
   }
 
   /** `fetch` takes no authority or client certificate. */
@@ -92,10 +92,10 @@ export class SearchServer {
   #unreached(error: unknown): Error {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (code === 'ABORT_ERR') return new Error(`${this.host} has not answered within ${REQUEST_MS_MAX / 1_000} s`);
-    const cure = /CERT|UNABLE_TO_VERIFY/.test(code)
+    const remedy = /CERT|UNABLE_TO_VERIFY/.test(code)
       ? "name the authority of its certificate with the option 'ca', and the host as the certificate does"
       : "see whether it runs, and whether it wants http or https in the option 'url'";
-    return new Error(`${this.host} cannot be reached (${errorText(error).trim()}): ${cure}`);
+    return new Error(`${this.host} cannot be reached (${errorText(error).trim()}): ${remedy}`);
   }
 }
 

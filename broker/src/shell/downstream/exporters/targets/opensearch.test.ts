@@ -146,7 +146,7 @@ test.each([
   expect(deleted).toEqual(expected);
 });
 
-test('an API key, shards and replicas reach the server, and a refusal names its cure', async () => {
+test('an API key, shards and replicas reach the server, and a refusal names its remedy', async () => {
   const seen: unknown[] = [];
   const answer: Answer = ({ headers }, body) => {
     seen.push(headers.authorization, (JSON.parse(body) as { template: { settings: object } }).template.settings);

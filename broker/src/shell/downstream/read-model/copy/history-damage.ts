@@ -24,10 +24,10 @@ export class HistoryDamage {
   found(partitionId: number, cause: string): QueryProblem {
     const { clock, log, hasOtherReplicas, fetchCopy } = this.#parts;
     const isLasting = !hasOtherReplicas(partitionId);
-    const cure = isLasting
+    const remedy = isLasting
       ? "Check the disk, and restore a backup with 'millrace restore'. Until then, only queries that read the damaged part fail"
       : 'The broker fetches a copy from another replica: try again';
-    const problem = `the history of partition ${partitionId} is damaged (${cause}). ${cure}`;
+    const problem = `the history of partition ${partitionId} is damaged (${cause}). ${remedy}`;
     if (clock.monotonicMs() - (this.#reportedMs.get(partitionId) ?? Number.NEGATIVE_INFINITY) >= REPEAT_MS) {
       this.#reportedMs.set(partitionId, clock.monotonicMs());
       log.error({ partition: partitionId }, problem);

@@ -14,7 +14,7 @@ export interface HistoryPlace {
 }
 
 /** By the result codes of SQLite. */
-const CURES: Readonly<Record<string, string>> = {
+const REMEDIES: Readonly<Record<string, string>> = {
   SQLITE_BUSY: 'end the transaction of the other program that writes to it',
   SQLITE_FULL: 'free some space on its disk',
 };
@@ -54,8 +54,8 @@ async function openOrSetAside(place: HistoryPlace, partition: number): Promise<R
   } catch (error) {
     if (await setAsideIfDamaged(error, database, place)) return undefined;
     await database?.close();
-    const cure = CURES[resultCodeOf(error)] ?? 'check its permissions and its disk';
-    throw new Error(`${path} cannot be opened (${(error as Error).message}): ${cure}`);
+    const remedy = REMEDIES[resultCodeOf(error)] ?? 'check its permissions and its disk';
+    throw new Error(`${path} cannot be opened (${(error as Error).message}): ${remedy}`);
   }
   await database.close();
   throw new TargetRefused(

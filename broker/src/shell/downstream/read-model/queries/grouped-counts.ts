@@ -22,10 +22,10 @@ const GROUPS_MAX = 20_000;
 export const MESSAGE_CHARACTERS_MAX = 500;
 const definitionKey = { name: 'processInstances.processDefinitionKey', field: collections.processInstances.processDefinitionKey };
 
-/** `cure`: what to do about too many groups. */
-function* groups(text: string, parameters: readonly SqlValue[], cure: string): Statements<readonly SqlRow[] | QueryProblem> {
+/** `remedy`: what to do about too many groups. */
+function* groups(text: string, parameters: readonly SqlValue[], remedy: string): Statements<readonly SqlRow[] | QueryProblem> {
   const rows = yield query(`${text} LIMIT ${GROUPS_MAX + 1}`, parameters);
-  return rows.length > GROUPS_MAX ? invalid(`the statistic has more than ${GROUPS_MAX} groups: ${cure}`) : rows;
+  return rows.length > GROUPS_MAX ? invalid(`the statistic has more than ${GROUPS_MAX} groups: ${remedy}`) : rows;
 }
 
 export function* batchInstances(

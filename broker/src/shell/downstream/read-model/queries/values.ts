@@ -59,7 +59,7 @@ export function ownerOf({ name }: NamedField, numbers: PartitionNumbers): number
 export function toStored(field: NamedField, value: unknown, numbers: PartitionNumbers): string | number | QueryProblem {
   const { kind, words, unusedWords } = field.field;
   const text = String(value);
-  const wrong = (cure: string): QueryProblem => invalid(`${field.name} is compared with '${text.slice(0, SHOWN_MAX)}': use ${cure}`);
+  const wrong = (remedy: string): QueryProblem => invalid(`${field.name} is compared with '${text.slice(0, SHOWN_MAX)}': use ${remedy}`);
   switch (kind) {
     case 'key':
       return KEY_DIGITS.test(text) ? storedKey(field, BigInt(text), numbers) : wrong('a key in decimal digits');

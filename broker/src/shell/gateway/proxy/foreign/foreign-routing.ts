@@ -9,7 +9,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { StartEvent } from '../../../../gen/proto/millrace/fleet/v1/link.ts';
 import { sleep } from '../../../platform/timers.ts';
-import { lastResort } from '../../fleet/cures.ts';
+import { lastResort } from '../../fleet/remedies.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
 import type { CommandRpc } from '../../service/context/command-rpc.ts';
 import type { ServiceContext } from '../../service/context/gateway-context.ts';
@@ -143,11 +143,11 @@ async function sendWithCopies<Response>(
   for (let tries = 1; tries < COPY_TRIES_MAX && targets.some(({ health }) => health === 'silent'); tries++)
     await sleep(parts.timers, COPY_PAUSE_MS);
   const away = targets.find((cluster) => cluster.health !== 'up' && !isGivenUp(cluster, parts));
-  const cure = ({ id }: ProxiedCluster): string =>
+  const remedy = ({ id }: ProxiedCluster): string =>
     event === undefined ? `\`millrace clusters drain ${id}\` ends its deployments` : lastResort(`lost ${id}`);
   if (away !== undefined) {
     const cause = `${away.unavailable?.problem}. It is foreign, so it cannot catch up later`;
-    return [{ ...refuse(status.UNAVAILABLE, `${cause}: repeat the call when it is back. ${cure(away)}`), isUnwritten: true }];
+    return [{ ...refuse(status.UNAVAILABLE, `${cause}: repeat the call when it is back. ${remedy(away)}`), isUnwritten: true }];
   }
   const sent = await send();
   // A repeated message may have missed its copies the first time.
@@ -159,7 +159,7 @@ async function sendWithCopies<Response>(
   if (failure === undefined || cluster === undefined) return sent;
   const code = failure.code === status.INVALID_ARGUMENT ? status.FAILED_PRECONDITION : status.UNAVAILABLE;
   const cause = `the call has taken effect in the other clusters, but failed in the foreign cluster ${cluster.id}`;
-  return [refuse(code, `${cause}. Repeat it when that can succeed; ${cure(cluster)}. Its answer: ${failure.problem}`)];
+  return [refuse(code, `${cause}. Repeat it when that can succeed; ${remedy(cluster)}. Its answer: ${failure.problem}`)];
 }
 
 /** A partition that is busy or elects a leader leaves a report out. Clients do not repeat a message without an id, so the proxy waits. */

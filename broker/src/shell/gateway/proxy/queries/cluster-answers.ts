@@ -55,7 +55,7 @@ export class ClusterAnswers implements AnswerSource {
     for (const { target: cluster, failure } of replies.failures) {
       // Without the one cluster that can have an answer, "nothing found" would be wrong.
       if (failure.kind !== 'unavailable' || named !== undefined) return failure;
-      if (options.isPartial !== true && uncovered(cluster) === undefined) return withCure(failure);
+      if (options.isPartial !== true && uncovered(cluster) === undefined) return withRemedy(failure);
       missing.push(uncovered(cluster) ?? { clusterId: cluster.id, cause: 'unavailable', reason: failure.problem });
     }
     const absent = missing.find(({ cause }) => cause === 'unavailable');
@@ -150,6 +150,6 @@ function problemOfCall(cluster: Pick<ProxiedCluster, 'id'>, { code, problem }: R
   return { kind: isDenied ? 'denied' : code === status.INVALID_ARGUMENT ? 'invalid' : 'unavailable', problem: naming(cluster, problem) };
 }
 
-function withCure(missed: QueryProblem): QueryProblem {
+function withRemedy(missed: QueryProblem): QueryProblem {
   return { ...missed, problem: `${missed.problem}. For an answer without it, send the header 'millrace-partial: true'` };
 }

@@ -146,7 +146,7 @@ test('a former owner answers a repeat while the owner and another former one do 
   expect(await fleet.create()).toEqual({ id: 2 });
 });
 
-test.each([0, 1])('a call with an id goes nowhere else while cluster %i is silent, and names the cure', async (id) => {
+test.each([0, 1])('a call with an id goes nowhere else while cluster %i is silent, and names the remedy', async (id) => {
   const fleet = new Fleet(DRAINED);
   fleet.answers.set('0 IF_HELD', saying('notHeld'));
   fleet.silent.add(id);

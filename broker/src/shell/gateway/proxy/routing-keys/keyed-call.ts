@@ -12,7 +12,7 @@ import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/t
 import { Backoff } from '../../../platform/backoff.ts';
 import type { Random } from '../../../platform/random.ts';
 import { sleep, type Timers } from '../../../platform/timers.ts';
-import { lastResort } from '../../fleet/cures.ts';
+import { lastResort } from '../../fleet/remedies.ts';
 import type { CommandRpc } from '../../service/context/command-rpc.ts';
 import type { Answered, ForwardOptions, WrittenCommand } from '../../service/context/submit.ts';
 import { type Refusal, refuse } from '../../service/requests/refusal.ts';
@@ -238,15 +238,15 @@ function early(problem: string): Outcome<never> {
 }
 
 function noPlace(ids: readonly number[]): Outcome<never> {
-  const cure = `Repeat the call when one is back. ${lastResort('lost ID')}`;
+  const remedy = `Repeat the call when one is back. ${lastResort('lost ID')}`;
   return {
-    result: unavailable(`only the clusters ${ids.join(', ')} take messages with this correlation key, and none is reachable. ${cure}`),
+    result: unavailable(`only the clusters ${ids.join(', ')} take messages with this correlation key, and none is reachable. ${remedy}`),
   };
 }
 
 function unknowable(relation: string, clusterId: number, cause: Refusal): Refusal {
-  const cure = `Repeat the call when it is back. ${lastResort(`lost ${clusterId}`)}, and allows duplicates`;
+  const remedy = `Repeat the call when it is back. ${lastResort(`lost ${clusterId}`)}, and allows duplicates`;
   return unavailable(
-    `${relation} the id or correlation key of this call, so no other cluster can rule out a duplicate (${cause.problem}). ${cure}`,
+    `${relation} the id or correlation key of this call, so no other cluster can rule out a duplicate (${cause.problem}). ${remedy}`,
   );
 }

@@ -118,7 +118,7 @@ function planOf(state: ClusterState, replicas: number, without: readonly number[
   if (replicas > usable.length)
     return refuse(
       status.INVALID_ARGUMENT,
-      `${replicas} replicas of a partition need as many brokers, and ${usable.length} are there: ${cureFor(brokers)}`,
+      `${replicas} replicas of a partition need as many brokers, and ${usable.length} are there: ${remedyFor(brokers)}`,
     );
   // The last ones may still be added. They get their replicas by that.
   return planReplicas(
@@ -138,7 +138,7 @@ function placesOf(brokers: readonly BrokerView[]): readonly PlacedPartition[] {
 }
 
 /** What to do when there are too few brokers, although each partition has a leader. */
-function cureFor(brokers: readonly BrokerView[]): string {
+function remedyFor(brokers: readonly BrokerView[]): string {
   const down = brokers.flatMap(({ nodeId, alive }) => (alive ? [] : [nodeId]));
   if (down.length === 0) return 'start more brokers, or choose another number with --replicas';
   return `start broker ${down.join(', ')} again. If its data is lost, an empty data folder will do`;

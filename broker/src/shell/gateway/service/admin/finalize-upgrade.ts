@@ -53,8 +53,8 @@ export async function finalizeUpgrade(
 
 /** `unknown`: the number of brokers that the cluster should have, and that this member does not know. */
 function missingProblem(nodeIds: readonly number[], unknown: number): string | undefined {
-  const cure = "or take its replicas away with 'millrace admin balance --without'";
-  if (nodeIds.length > 0) return `broker ${nodeIds.join(', ')} does not answer. Start it with the new build, ${cure}`;
+  const remedy = "or take its replicas away with 'millrace admin balance --without'";
+  if (nodeIds.length > 0) return `broker ${nodeIds.join(', ')} does not answer. Start it with the new build, ${remedy}`;
   return unknown > 0 ? `${unknown} of the brokers of the cluster are not known here. Start them with the new build` : undefined;
 }
 

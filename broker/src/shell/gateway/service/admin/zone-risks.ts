@@ -24,13 +24,13 @@ export function zoneRisks(brokers: readonly BrokerView[], replicas: number): rea
   return [...partitionsOf.keys()].sort().map((zone) => ({ zone, partitionIds: partitionsOf.get(zone) ?? [], isAvoidable }));
 }
 
-/** One line with the cause and the cure. */
+/** One line with the cause and the remedy. */
 export function describeZoneRisk({ zone, partitionIds, isAvoidable }: ZoneRisk): string {
-  const cure = isAvoidable
+  const remedy = isAvoidable
     ? "run 'millrace admin balance'"
     : 'it takes brokers in at least three zones, and three or five replicas, to survive the loss of any zone';
   const partitions = `${partitionIds.length === 1 ? 'partition' : 'partitions'} ${partitionIds.join(', ')}`;
-  return `the loss of zone ${zone} would stop ${partitions}, because half of the replicas or more are there: ${cure}`;
+  return `the loss of zone ${zone} would stop ${partitions}, because half of the replicas or more are there: ${remedy}`;
 }
 
 function zoned({ nodeId, location }: BrokerView): ZonedBroker {

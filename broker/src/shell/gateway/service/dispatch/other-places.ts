@@ -68,6 +68,6 @@ function forCaller<Response>(result: Response | Refusal): Response | Refusal {
   if (!isProblem<Refusal>(result)) return result;
   const verdict = verdictOf(result.reason);
   if (verdict === undefined && result.reason?.name !== 'NO_NEW_INSTANCES') return result;
-  const cure = verdict === 'undecided' ? 'publish the message instead' : 'repeat the call';
-  return { ...refuse(status.UNAVAILABLE, `${result.problem}; ${cure}`), isUnwritten: true };
+  const remedy = verdict === 'undecided' ? 'publish the message instead' : 'repeat the call';
+  return { ...refuse(status.UNAVAILABLE, `${result.problem}; ${remedy}`), isUnwritten: true };
 }

@@ -90,9 +90,9 @@ export async function findErasable(
   );
 }
 
-function leftOut(what: string, names: readonly string[], cure: string): readonly string[] {
+function leftOut(what: string, names: readonly string[], remedy: string): readonly string[] {
   const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
-  return names.length === 0 ? [] : [`${what} are left out: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}. ${cure}`];
+  return names.length === 0 ? [] : [`${what} are left out: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}. ${remedy}`];
 }
 
 /** Removes schedules and messages. Then it cancels the instances, or deletes them if none runs, or ends the erasure if none is left. */

@@ -18,8 +18,8 @@ import { latestPosition } from '../routing/latest-position.ts';
 export function partialViewDenial({ caller }: Requester): Refusal | undefined {
   const { refusal, limits } = caller?.grant(operations.listReferencedObjects) ?? {};
   if (refusal !== undefined || limits === undefined) return refusal;
-  const cure = "use a caller whose rule allows 'read' without tenants and processes";
-  return refuse(status.PERMISSION_DENIED, `the rules of --access hide work that may need objects: ${cure}`);
+  const remedy = "use a caller whose rule allows 'read' without tenants and processes";
+  return refuse(status.PERMISSION_DENIED, `the rules of --access hide work that may need objects: ${remedy}`);
 }
 
 /** Returns one page for all partitions of one cluster. */

@@ -7,7 +7,7 @@ import { noCreates, notHome } from '../../../../core/protocol/fleet-refusals.ts'
 import { reasonOfText } from '../../../../core/protocol/legacy-texts.ts';
 import { redirection } from '../../../../core/protocol/redirection.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { pausedProblem } from '../../fleet/cures.ts';
+import { pausedProblem } from '../../fleet/remedies.ts';
 import { refuse, rejected } from './refusal.ts';
 import { receivedRefusal, statusDetails } from './status-details.ts';
 

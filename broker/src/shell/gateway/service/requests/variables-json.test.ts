@@ -68,7 +68,7 @@ test('integers of 64 bits pass, one more is refused', () => {
   expect(isValid('{"a":-100000000000000000000}')).toBe(false);
 });
 
-test('the refusal of an integer shows its beginning and the cure', () => {
+test('the refusal of an integer shows its beginning and the remedy', () => {
   expect(checkDocument(`{"a":${'7'.repeat(99)}}`)).toEqual({
     problem: expect.stringContaining(`send ${'7'.repeat(30)}... as a string, or with an exponent (at character 6)`),
   });

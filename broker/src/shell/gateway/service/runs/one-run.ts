@@ -179,8 +179,8 @@ async function refuseRepetition(
 ): Promise<Refusal | undefined> {
   const state = (ended?.state ?? 'FAILED').toLowerCase();
   if (state !== 'failed') {
-    const cure = `To run it again from the beginning, name the state '${state}' in ifState`;
-    const problem = `Expected to retry a run that has failed or not ended, but run ${key} is ${state}: nothing was changed. ${cure}`;
+    const remedy = `To run it again from the beginning, name the state '${state}' in ifState`;
+    const problem = `Expected to retry a run that has failed or not ended, but run ${key} is ${state}: nothing was changed. ${remedy}`;
     return namesState || ended?.parentProcessInstanceKey ? undefined : refuse(status.FAILED_PRECONDITION, problem);
   }
   const superseded = await isFailureSuperseded(key, ended, context, requester);

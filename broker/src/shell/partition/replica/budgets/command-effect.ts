@@ -36,8 +36,8 @@ export const ALLOWANCES = {
 
 export type CommandEffect = keyof typeof ALLOWANCES;
 
-/** A cure with less text takes about as much space as its job has already, in bytes. */
-const CURE_BYTES_MAX = 1024;
+/** A remedy with less text takes about as much space as its job has already, in bytes. */
+const REMEDY_BYTES_MAX = 1024;
 
 const EFFECTS: Readonly<Partial<Record<ValueTypeName, CommandEffect>>> = {
   BATCH_OPERATION: 'relieves',
@@ -70,7 +70,7 @@ export function effectOf(command: AnyCommand, state: State, { exempt, allowance 
 }
 
 function carriesPayload({ value }: AnyCommand): boolean {
-  return dataBytes(value) > CURE_BYTES_MAX;
+  return dataBytes(value) > REMEDY_BYTES_MAX;
 }
 
 function effectOfKind(command: AnyCommand, state: State): CommandEffect {

@@ -29,7 +29,7 @@ const ACTIVATION_BYTES = 32 * MIB;
 /** A warning is repeated only after the use was this far below its limit. */
 const RECOVERED_SHARE = 0.9;
 
-const CURE =
+const REMEDY =
   "Let workers finish jobs, resolve incidents, wake or cancel waiting instances, give messages a shorter time to live, or raise the container's memory and --max-old-space-size";
 
 /** Estimated bytes of rows. */
@@ -123,10 +123,13 @@ export class MemoryBudget {
   /** A command was refused for lack of memory. Returns the reason. */
   refused(): string {
     if (!this.#hasWarned)
-      this.#log.warn({ usedBytes: this.#sum.all, budgetBytes: this.bytes }, `the memory is nearly full, so commands are refused. ${CURE}`);
+      this.#log.warn(
+        { usedBytes: this.#sum.all, budgetBytes: this.bytes },
+        `the memory is nearly full, so commands are refused. ${REMEDY}`,
+      );
     this.#hasWarned = true;
     const [used, budget] = [this.#sum.all, this.bytes].map((bytes) => Math.round(bytes / MIB));
-    return `the memory of the broker is nearly full: unfinished work takes ${used} MiB of a budget of ${budget} MiB; retry later. ${CURE}`;
+    return `the memory of the broker is nearly full: unfinished work takes ${used} MiB of a budget of ${budget} MiB; retry later. ${REMEDY}`;
   }
 
   release(partitionId: number): void {

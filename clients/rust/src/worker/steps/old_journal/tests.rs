@@ -297,9 +297,9 @@ async fn what_a_new_run_would_be_refused_for_is_noted() {
     let rounds = [1, 2, 3].map(|occurrence| step("pay", occurrence));
     assert!(replay(&rounds, Default::default(), |job| three_rounds(job, Tries::default())).await.1.contains("has used this name before"));
     assert!(replay(&lost_receive(), Default::default(), receive_twice).await.1.contains("Use job.race or job.all"));
-    let cured =
+    let fixed =
         |job: Job<()>| async move { if job.patched("keys").await { pending().await } else { three_rounds(job, Tries::default()).await } };
-    assert_eq!(replay(&rounds, Default::default(), cured).await.1, "");
+    assert_eq!(replay(&rounds, Default::default(), fixed).await.1, "");
 }
 
 #[cfg(feature = "codec")]

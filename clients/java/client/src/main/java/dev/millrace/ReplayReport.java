@@ -14,7 +14,7 @@ public record ReplayReport(int checked, List<Departure> departures) {
    *
    * @param key its key
    * @param id its id; empty if it has none
-   * @param problem the cause and the cure
+   * @param problem the cause and the remedy
    */
   public record Departure(long key, String id, String problem) {}
 }

@@ -490,13 +490,13 @@ class OldJournalTest {
     var problem =
         problemOf(job -> List.of(keyOf(job, "pay"), keyOf(job, "pay"), rest(job, "pause")));
     assertTrue(problem.contains("in a new one") && problem.contains("withKey"), problem);
-    JobHandler cured =
+    JobHandler fixed =
         job -> {
           for (var round = 0; round < 2; round++) {
             keyOf(job.patched("keys") ? job.withKey(round) : job, "pay");
           }
           return rest(job, "pause");
         };
-    assertEquals(new ReplayReport(1, List.of()), BROKER.client().checkReplay(one.type, cured));
+    assertEquals(new ReplayReport(1, List.of()), BROKER.client().checkReplay(one.type, fixed));
   }
 }

@@ -42,9 +42,9 @@ class StepRulesTest {
     }
   }
 
-  private static void assertRefused(String cure, JobHandler handler) {
+  private static void assertRefused(String remedy, JobHandler handler) {
     var message = assertThrows(NoResult.class, () -> resultOf(handler)).getMessage();
-    assertTrue(message.contains(cure), message);
+    assertTrue(message.contains(remedy), message);
   }
 
   private static Object rest(Job job, String name) throws InterruptedException {
