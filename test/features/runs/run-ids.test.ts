@@ -286,7 +286,7 @@ describe('a drain', () => {
     fleet.checkReplay();
   });
 
-  test('tells the hold of a run that joins its line, and holds up no delivery', () => {
+  test('tells the hold of a run that joins its sequence, and holds up no delivery', () => {
     const fleet = twoClusters();
     const value = creation('a', { ifExists: 'AFTER', keepIdMs: 0 });
     const { runKey } = fleet.enqueue(0, value);

@@ -15,7 +15,7 @@ import { refuseEndlessJoin } from '../bpmn/migration/joins.ts';
 import { type MigrationPlan, planMigration, refuseMigration } from '../bpmn/migration/plan.ts';
 import { contextOf, type ElementContext } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
-import { isInLine } from '../runs/sequences.ts';
+import { waitsOrIsAwaited } from '../runs/sequences.ts';
 import { holdMigratedId, releaseBusinessId } from '../runs/stray-instances.ts';
 
 /**
@@ -41,7 +41,7 @@ function migrate(p: Processing, command: RecordOf<'PROCESS_INSTANCE_MIGRATION'>)
       `Expected to migrate process instance to process definition but no process definition found with key '${name}'`,
     );
   }
-  if (isInLine(p, processInstanceKey))
+  if (waitsOrIsAwaited(p, processInstanceKey))
     return rejection('INVALID_STATE', 'Expected to migrate a run, but it waits for another run of its sequence or id, or one waits for it');
   const source = root.instance;
   const plan = planMigration(root, definition, mappingInstructions, checkJoins);

@@ -29,7 +29,7 @@ import { creationWith, freeId, holderOf, isShared, markOver } from '../runs/rese
 import { refuseRetry } from '../runs/retry-conditions.ts';
 import { endRun } from '../runs/run-end.ts';
 import { enqueueAndSend, failedRecipient, failingRecipient, recipientAmong, sendTo, sendToFailed } from '../runs/send.ts';
-import { advanceLine, frozenOfLine } from '../runs/sequences.ts';
+import { advanceSequence, frozenOfSequence } from '../runs/sequences.ts';
 import { setInput } from '../runs/set-input.ts';
 import { endUndoneRun } from '../runs/undo-end.ts';
 import { answerCompleted, reportsOfOpen } from '../runs/whole-run.ts';
@@ -77,7 +77,7 @@ export const runCommands: Processors<'RUN'> = {
     return refused;
   },
   ADVANCE(p, { value }) {
-    advanceLine(p, value);
+    advanceSequence(p, value);
     return undefined;
   },
 };
@@ -94,7 +94,7 @@ function withRuns(
       const newest = runs.at(-1);
       if (newest !== undefined) return act(p, asked, newest, runs);
       if (key < 0) return referToHolder(p, asked);
-      const frozen = frozenOfLine(p, creationWith(asked));
+      const frozen = frozenOfSequence(p, creationWith(asked));
       if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return refer(p, asked, frozen);
     }
     const run = openRun(p, key);
@@ -109,26 +109,26 @@ function answerFailed(p: Processing, { scopes }: Asked, kept: Value<'FAILED_RUN'
   return undefined;
 }
 
-function lineOf(asked: Asked, runKey = -1n): Value<'PROCESS_INSTANCE_CREATION'> {
+function sequenceOf(asked: Asked, runKey = -1n): Value<'PROCESS_INSTANCE_CREATION'> {
   if (asked.idInSequence !== '') return creationWith(asked, runKey, scopeInSequence(asked.bpmnProcessId, asked.idInSequence));
   return creationWith(asked, runKey, asked.isSequence ? SEQUENCE_PREFIX : asked.bpmnProcessId);
 }
 
 function referToHolder(p: Processing, asked: Asked): Rejection | undefined {
-  const line = lineOf(asked);
-  const otherKey = referralOf(p, asked) ?? frozenOfLine(p, line) ?? holderOf(p, line)?.latestKey;
+  const sequence = sequenceOf(asked);
+  const otherKey = referralOf(p, asked) ?? frozenOfSequence(p, sequence) ?? holderOf(p, sequence)?.latestKey;
   return otherKey === undefined ? notHere(p, asked) : refer(p, asked, otherKey);
 }
 
 function free(p: Processing, asked: Asked): Rejection | undefined {
-  const holder = holderOf(p, lineOf(asked));
+  const holder = holderOf(p, sequenceOf(asked));
   const refused = holder === undefined ? notHere(p, asked) : redirectMessage(p, asked.businessId);
   if (!endReferral(p, asked) && refused !== undefined) return refused;
-  const line = lineOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
+  const sequence = sequenceOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
   const isFormerOwner = asked.claim === 'IF_HELD' || (asked.claim === 'IF_KNOWN' && !ownsText(p, asked.businessId));
   // A run may have moved here since the gateway has looked for it.
-  if (refused === undefined && (asked.idInSequence !== '' || !isShared(p, line))) {
-    if (!asked.keepsId) freeId(p, line);
+  if (refused === undefined && (asked.idInSequence !== '' || !isShared(p, sequence))) {
+    if (!asked.keepsId) freeId(p, sequence);
     else if (holder !== undefined) markOver(p, holder, asked.otherKey, isFormerOwner);
   }
   p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
@@ -203,14 +203,16 @@ function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly Ope
   for (const run of runs)
     if (isUndoing(p, run) && stateOfRun(p, run) === 'FAILED') endUndoneRun(p, run.jobKey);
     else endRun(p, run.instance.key);
-  if (ended !== undefined) freeId(p, lineOf(asked, ended));
+  if (ended !== undefined) freeId(p, sequenceOf(asked, ended));
   return answer(p, newest, { ...view, state: 'CANCELED', isUndoing: isUndoing(p, newest) }, reports);
 }
 
 /** A completed run keeps its id beside a debounced one that is open. */
 function endedHolder(p: Processing, asked: Asked): bigint | undefined {
-  const holder = asked.businessId === '' ? undefined : holderOf(p, lineOf(asked));
-  return holder !== undefined && hasStayed(p, holder.latestKey) && !isShared(p, lineOf(asked, holder.runKey)) ? holder.runKey : undefined;
+  const holder = asked.businessId === '' ? undefined : holderOf(p, sequenceOf(asked));
+  return holder !== undefined && hasStayed(p, holder.latestKey) && !isShared(p, sequenceOf(asked, holder.runKey))
+    ? holder.runKey
+    : undefined;
 }
 
 function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined {

@@ -23,7 +23,7 @@ import { referralOf } from './referrals.ts';
 import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './reserved-ids.ts';
 import { endRun } from './run-end.ts';
 import { admitId } from './sequence-ids.ts';
-import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './sequences.ts';
+import { frozenOfSequence, isAway, joinsAway, sharedKeyOf } from './sequences.ts';
 import { jobDefinitionWithId, refuseQueue, startJob } from './start-job.ts';
 import { admit, heldElsewhere } from './taken-id.ts';
 
@@ -32,7 +32,7 @@ type Creation = Command['value'];
 
 export function enqueue(p: Processing, command: Command): Rejection | undefined {
   if (command.value.lastingDigest !== '') return enqueueOnce(p, command, enqueue);
-  // A command with the key of a run was forwarded. Like one to a former owner, it begins no line.
+  // A command with the key of a run was forwarded. Like one to a former owner, it begins no sequence.
   const value: Creation = command.key < 0 ? command.value : { ...command.value, claim: 'IF_HELD' };
   const { businessId: id, enqueued: options } = value;
   if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
@@ -49,10 +49,10 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   return undefined;
 }
 
-/** Refuses a command that was forwarded to the run `key`, and cannot join its line. */
+/** Refuses a command that was forwarded to the run `key`, and cannot join its sequence. */
 function refuseWay(p: Processing, value: Creation, key: number): Rejection | undefined {
   if (key < 0 || joinsAway(p, value)) return undefined;
-  const frozen = frozenOfLine(p, value);
+  const frozen = frozenOfSequence(p, value);
   // The gateway waits for the move of the run whose key it has.
   if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return heldElsewhere(value);
   return rejection('NOT_FOUND', 'Expected an earlier run of the id or sequence that has not ended, but there is none');
@@ -93,8 +93,8 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
 function keptUntil(p: Processing, value: Creation, sharedKey: bigint | undefined): number {
   const { creations } = p.state;
   const holder = holderOf(p, value);
-  const line = creations.runningWith(value).flatMap((key) => creations.get(key)?.value.enqueued ?? []);
-  const open = line.findLast(({ runKey }) => runKey === (sharedKey ?? holder?.runKey));
+  const sequence = creations.runningWith(value).flatMap((key) => creations.get(key)?.value.enqueued ?? []);
+  const open = sequence.findLast(({ runKey }) => runKey === (sharedKey ?? holder?.runKey));
   if (open !== undefined || holder === undefined) return open?.keptUntilMs ?? -1;
   // The news of an end on another partition may be on its way, and the deadline still that of a running job.
   return holder.isOver ? Math.min(holder.deadline, p.nowMs + value.enqueued.keepIdMs) : holder.deadline;

@@ -36,7 +36,7 @@ export function enqueueOnce(p: Processing, command: Creation, enqueue: Processor
   // With a referral, the command goes on to be refused as held elsewhere.
   if (command.value.claim === 'IF_KNOWN' && p.state.lastingRequests.find(requestId) === undefined)
     return redirectMessage(p, text) ?? refuseEra(p, command.value) ?? verdict('notHeld');
-  // Within a line, referrals know a request by its id.
+  // Within a sequence, referrals know a request by its id.
   const value = { ...command.value, lastingDigest: '', inputDigest: '', requestId: businessId === '' ? '' : requestId };
   const refused =
     (command.key < 0 ? redirectMessage(p, text) : undefined) ?? refuseWhenFull(p, tenantId) ?? enqueue(p, { ...command, value });

@@ -19,7 +19,7 @@ import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './
 import { hasStayed, refer } from './referrals.ts';
 import { creationWith, holderOf } from './reserved-ids.ts';
 import { hasReceived } from './restart.ts';
-import { frozenOfLine, isAway, joinsAway, lineOfId } from './sequences.ts';
+import { frozenOfSequence, isAway, joinsAway, sequenceOfId } from './sequences.ts';
 
 type Asked = Value<'RUN'>;
 
@@ -117,10 +117,14 @@ export function enqueueAndSend(p: Processing, asked: Asked): Rejection | undefin
   const creation = { ...creationWith(asked), era, claim };
   const held = holderOf(p, creation)?.latestKey;
   const isHere = joinsAway(p, creation) || (held !== undefined && hasStayed(p, held) && !isAway(p, creation));
-  const otherKey = frozenOfLine(p, creation) ?? (isHere ? undefined : held);
+  const otherKey = frozenOfSequence(p, creation) ?? (isHere ? undefined : held);
   if (otherKey !== undefined) return refer(p, asked, otherKey);
   const enqueued = { ...orEnqueue.options, ifExists: 'AFTER' } as const;
-  const created = startHere(p, { ...creation, variables: orEnqueue.input, tags: orEnqueue.tags, enqueued }, lineOfId(p, asked).length > 0);
+  const created = startHere(
+    p,
+    { ...creation, variables: orEnqueue.input, tags: orEnqueue.tags, enqueued },
+    sequenceOfId(p, asked).length > 0,
+  );
   return isProblem<Rejection>(created) ? created : sendTo(p, asked, openRun(p, created.value.processInstanceKey) as OpenRun, true);
 }
 
@@ -155,6 +159,6 @@ function startSuccessor(p: Processing, before: Value<'PROCESS_INSTANCE_CREATION'
     debounceMs: 0,
     atMs: -1,
   } as const;
-  const created = start(p, { ...creationWith(before), variables, tags: before.tags, enqueued }, lineOfId(p, before).length > 0);
+  const created = start(p, { ...creationWith(before), variables, tags: before.tags, enqueued }, sequenceOfId(p, before).length > 0);
   return isProblem<Rejection>(created) ? undefined : openRun(p, created.value.processInstanceKey);
 }

@@ -15,7 +15,7 @@ import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './
 import { hasStayed } from './referrals.ts';
 import { holderOf } from './reserved-ids.ts';
 import { endRun } from './run-end.ts';
-import { frozenOfLine, isAway, joinsAway, lineOfId } from './sequences.ts';
+import { frozenOfSequence, isAway, joinsAway, sequenceOfId } from './sequences.ts';
 import { setInput } from './set-input.ts';
 import { delayOf, refuseQueue, runOptionsOf } from './start-job.ts';
 
@@ -41,7 +41,8 @@ function admitBeside(p: Processing, value: Creation, holder: Hold | undefined): 
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
   if (holder === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
-  if (ifExists === 'KEEP') return isSharedLine(value, holder) ? keepInLine(p, value, holder, running) : keep(p, value, runKey, running);
+  if (ifExists === 'KEEP')
+    return isSharedSequence(value, holder) ? keepInSequence(p, value, holder, running) : keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
   const isKnown = running !== undefined || hasEnded(p, value, holder, runKey);
@@ -89,19 +90,19 @@ function keep(p: Processing, value: Creation, runKey: bigint, running: number | 
   return 'answered';
 }
 
-function isSharedLine(value: Creation, holder: Hold | undefined): holder is Hold {
+function isSharedSequence(value: Creation, holder: Hold | undefined): holder is Hold {
   return !isInSequence(value) && holder !== undefined && holder.latestKey !== holder.runKey;
 }
 
 /** The latest run that has joined a hold may have been canceled since. Only their partition knows which one is still open. */
-function keepInLine(p: Processing, value: Creation, { latestKey, isOver }: Hold, running: number | undefined): Admission {
+function keepInSequence(p: Processing, value: Creation, { latestKey, isOver }: Hold, running: number | undefined): Admission {
   if (running !== undefined) return keep(p, value, wireKey(p.config.partition, running), running);
   return isOver || hasStayed(p, latestKey) ? keep(p, value, latestKey, running) : heldElsewhere(value);
 }
 
 /** Whether a debounced run with the id may be on another partition, or on its way there. */
 function isOutOfReach(p: Processing, value: Creation, holder: Hold | undefined): boolean {
-  if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfLine(p, value) !== undefined;
+  if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfSequence(p, value) !== undefined;
   // A former owner first hands a kept id over, so that the new run finds it.
   return holder !== undefined && (value.claim === 'IF_HELD' || !(holder.isOver || hasStayed(p, holder.latestKey)));
 }
@@ -119,7 +120,7 @@ function succeed(p: Processing, value: Creation): Admission {
   // The new run must share the hold before the last of the others gives it up.
   if (value.enqueued.ifExists === 'REPLACE' && joinsAway(p, value)) return 'replacing';
   if (value.enqueued.ifExists === 'REPLACE') for (const { instance } of openRunsWith(p, value)) endRun(p, instance.key);
-  const last = lineOfId(p, value).at(-1);
+  const last = sequenceOfId(p, value).at(-1);
   if (last === undefined) return 'free';
   if (value.enqueued.latestWins) return last.job && isPending(p, last.job, last.jobKey) ? takeOver(p, last, last.job, value) : 'blocked';
   return waitsForTurn(last) ? replaceInput(p, last, value) : 'blocked';

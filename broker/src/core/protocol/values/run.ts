@@ -72,7 +72,7 @@ export const runReports: Field<RunReports> & ShapeValues<RunReports> = reports;
 
 /**
  * RUN: GET, CANCEL and RETRY name a run by their key or by its id, and get ANSWERED, which is not written. FREE frees an id if the run
- * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a line begin.
+ * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a sequence begin.
  * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
  * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
  * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.

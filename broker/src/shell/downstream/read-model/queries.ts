@@ -375,7 +375,10 @@ export interface Statistics {
   readonly runTypes: {
     readonly about: Readonly<Record<string, never>>;
     readonly item: Pick<Item<'runs'>, 'type' | 'tenantId'> & {
-      /** These four are the `parked` of `jobs`, of which a partition tells 20,000 apart. `inLine`: waiting for another run. */
+      /**
+       * These four are the `parked` of `jobs`, of which a partition tells 20,000 apart. `inLine`: waiting for an earlier run of its
+       * sequence.
+       */
       readonly delayed: number;
       readonly sleeping: number;
       readonly retryingStep: number;

@@ -11,7 +11,7 @@ import { clusterIdOf, refuseCreate } from '../../routing/membership.ts';
 import { hasEndedPairing } from '../../routing/pairing.ts';
 import { decides } from '../../routing/routing.ts';
 import { needsRun } from '../../runs/schedules/moving.ts';
-import { isInLine, overlaps } from '../../runs/sequences.ts';
+import { overlaps, waitsOrIsAwaited } from '../../runs/sequences.ts';
 import type { Move } from '../../state/moves.ts';
 import { nameOfSchedule } from '../../state/schedules.ts';
 import { suspensionId } from '../../state/suspensions.ts';
@@ -53,7 +53,8 @@ export function sourceObstacle(p: Processing, move: Move): Obstacle | undefined 
   const banned = move.instanceKeys.find((key) => partition.isBanned(key));
   if (banned !== undefined)
     return obstacle('BANNED', `instance ${wireKey(p.config.partition, banned)} is banned after an error of the engine: cancel it`);
-  if (move.instanceKeys.some((key) => isInLine(p, key))) return busy('it waits for another run of its sequence or id, or one waits for it');
+  if (move.instanceKeys.some((key) => waitsOrIsAwaited(p, key)))
+    return busy('it waits for another run of its sequence or id, or one waits for it');
   if (move.instanceKeys.some((key) => overlaps(p, key))) return busy('another run with its id is open');
   const signal = move.allowsSignals ? undefined : move.rows.signals[0]?.value.signalName;
   if (signal === undefined) return undefined;

@@ -112,7 +112,7 @@ async function withHolders(
   requester: Requester,
 ): Promise<Batch> {
   const [results, positions] = [[...first.results], [...first.positions]];
-  const lines = new Map<string, Promise<boolean>>();
+  const sequences = new Map<string, Promise<boolean>>();
   const forward = async (item: EnqueueJobRequest, index: number, before: Promise<boolean> | undefined): Promise<boolean> => {
     if ((await before) === false) return false;
     const result = await enqueueJob(item, context, requester);
@@ -121,8 +121,8 @@ async function withHolders(
     return !isProblem(result);
   };
   for (const [index, item] of items.entries())
-    if (isHeldElsewhere(results[index])) lines.set(textOf(item), forward(item, index, lines.get(textOf(item))));
-  await Promise.all(lines.values());
+    if (isHeldElsewhere(results[index])) sequences.set(textOf(item), forward(item, index, sequences.get(textOf(item))));
+  await Promise.all(sequences.values());
   return { results, positions: latestOf(positions) };
 }
 

@@ -30,7 +30,7 @@ export interface Forwarded<Request> {
   readonly request: Request;
 }
 
-/** Makes the form of a command that goes to the partition of a run. It gets NOT_FOUND if no run of its line is left there. */
+/** Makes the form of a command that goes to the partition of a run. It gets NOT_FOUND if no run of its sequence is left there. */
 export function byKey<Request>(rpc: Start<Request>, operation: Operation<'key', 'key'>): Start<Forwarded<Request>> {
   const { request: inner, response } = rpc.codec as CommandCodec<Request, EnqueueJobResponse>;
   const write = ({ processInstanceKey, request }: Forwarded<Request>): Buffer =>
@@ -70,8 +70,8 @@ export async function submitJob<Request>(
     const result = await submitCommand(rpc, request, context, requester);
     if (!isHeldElsewhere(result) || round === ROUNDS_MAX) return result;
     const { type, tenantId, sequence } = job;
-    const line = { type, tenantId, id: businessIdOf(job), isSequence: sequence !== undefined, requestId: commandIdOf(job) };
-    const referred = await submitCommand(runById, RunCommand.fromPartial({ ...line, intent: 'REFER' }), context, requester);
+    const named = { type, tenantId, id: businessIdOf(job), isSequence: sequence !== undefined, requestId: commandIdOf(job) };
+    const referred = await submitCommand(runById, RunCommand.fromPartial({ ...named, intent: 'REFER' }), context, requester);
     const otherKey = isProblem(referred) ? 0n : (referred.holderKey ?? 0n);
     const there = isProblem(referred)
       ? referred
@@ -83,7 +83,7 @@ export async function submitJob<Request>(
     // These do not cut short the time for which an id is kept. The other rules take the id over.
     const keepsId = job.debounceMs > 0n || (sequence === undefined && !TAKING_OVER.includes(job.ifExists));
     const cleared = isOver
-      ? await askEngine('FREE', { ...line, otherKey, keepsId }, context, requester)
+      ? await askEngine('FREE', { ...named, otherKey, keepsId }, context, requester)
       : await clearHolder(result, job, context, requester);
     if (isProblem<Refusal>(cleared)) return cleared;
     if (keepsId && round > 0) await sleep(context.timers, round * HANDOVER_PAUSE_MS);

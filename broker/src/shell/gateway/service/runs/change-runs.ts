@@ -53,19 +53,19 @@ export async function changePage(
   return { ...done, nextPageToken };
 }
 
-/** The runs of one line are changed one after another. */
+/** The runs of one sequence are changed one after another. */
 export async function changeEach<R>(
-  lines: readonly (readonly R[])[],
+  sequences: readonly (readonly R[])[],
   atOnce: number,
   change: (run: R) => Promise<Outcome>,
   skipped: ReadonlySet<number> = SKIPPED,
 ): Promise<Done | Refusal> {
   const done = { count: 0, skipped: 0 };
-  const left = lines.values();
+  const left = sequences.values();
   let refusal: Refusal | undefined;
   const work = async (): Promise<void> => {
-    for (const line of left)
-      for (const run of line) {
+    for (const sequence of left)
+      for (const run of sequence) {
         const result = refusal ?? (await change(run));
         if (isProblem(result) && !skipped.has(result.code)) refusal = result;
         else if (result !== 'withCaller') done[result === true ? 'count' : 'skipped']++;

@@ -114,23 +114,23 @@ async function deleteEnded(runs: readonly EndedRun[], context: ServiceContext, r
   const children = await find({ parentProcessInstanceKey: { $in: runs.map((run) => run.processInstanceKey) }, isOpen: true });
   if (isProblem<Refusal>(children)) return children;
   const busy = new Set(children.map((child) => child.parentProcessInstanceKey));
-  const lines = runs.filter((run) => !busy.has(run.processInstanceKey)).map((run) => [run]);
+  const chains = runs.filter((run) => !busy.has(run.processInstanceKey)).map((run) => [run]);
   const processDefinitionId = { $in: [...new Set(runs.map(({ type }) => jobProcessId(type)))] };
-  let lineOf = new Map(lines.map((line) => [line[0]?.processInstanceKey ?? '', line]));
-  for (let depth = 0; lineOf.size > 0 && depth < KEYS_MAX; depth++) {
-    const earlier = await find({ processDefinitionId, nextKey: { $in: [...lineOf.keys()] } });
+  let chainOf = new Map(chains.map((chain) => [chain[0]?.processInstanceKey ?? '', chain]));
+  for (let depth = 0; chainOf.size > 0 && depth < KEYS_MAX; depth++) {
+    const earlier = await find({ processDefinitionId, nextKey: { $in: [...chainOf.keys()] } });
     if (isProblem<Refusal>(earlier)) return earlier;
-    const later = lineOf;
-    lineOf = new Map(earlier.map((run) => [run.processInstanceKey, later.get(run.nextKey ?? '') ?? []]));
-    for (const run of earlier) lineOf.get(run.processInstanceKey)?.unshift(endedOfItem(run));
+    const later = chainOf;
+    chainOf = new Map(earlier.map((run) => [run.processInstanceKey, later.get(run.nextKey ?? '') ?? []]));
+    for (const run of earlier) chainOf.get(run.processInstanceKey)?.unshift(endedOfItem(run));
   }
-  const unmarked = hasHistory(context) ? await supersedeElsewhere(lines.flat(), history, context, requester) : undefined;
+  const unmarked = hasHistory(context) ? await supersedeElsewhere(chains.flat(), history, context, requester) : undefined;
   if (unmarked !== undefined) return unmarked;
   const done = await changeEach(
-    lines.map((line) => [line]),
+    chains.map((chain) => [chain]),
     CHANGED.atOnce,
-    async (line) => {
-      for (const { processInstanceKey, type, tenantId } of line) {
+    async (chain) => {
+      for (const { processInstanceKey, type, tenantId } of chain) {
         const refused = await deleteByKey({ processInstanceKey: BigInt(processInstanceKey), type, tenantId }, context, requester);
         if (refused !== undefined) return refused;
       }

@@ -24,7 +24,7 @@ import { countFitting, dataOfPage } from './listed-data.ts';
 import { readEachOnce } from './moving-runs.ts';
 import { keptForRetry, restartEnded, restartKept } from './restart-run.ts';
 import { RunHistory } from './run-history.ts';
-import { hasKeysOfList, laterPage, linesOf, NO_CURSOR, newestPage, pageToCancel, pageToRetry, RETRIED_SLOWLY } from './run-pages.ts';
+import { hasKeysOfList, laterPage, NO_CURSOR, newestPage, pageToCancel, pageToRetry, RETRIED_SLOWLY, sequencesOf } from './run-pages.ts';
 import { hasHistory, type Narrowed, OF_STATE, refuseWithoutHistory, stateOnlyRuns } from './state-only-runs.ts';
 import { isSuperseded, supersededAmong } from './superseded-runs.ts';
 
@@ -217,9 +217,9 @@ export async function retryRuns(
   const rest = page.tokenAt(page.runs[runs.length]) || (hasHistory(context) ? NO_CURSOR : '');
   const nextPageToken = rest && [rest, ...lastKeys].join(' ');
   if (runs.length === 0 && rest === NO_CURSOR) return await inHistory(nextPageToken);
-  const lines = linesOf(runs.map(({ key, view }) => ({ processInstanceKey: key, businessId: view.businessId || null })));
+  const sequences = sequencesOf(runs.map(({ key, view }) => ({ processInstanceKey: key, businessId: view.businessId || null })));
   const done = await changeEach(
-    lines,
+    sequences,
     RETRIED_SLOWLY.atOnce,
     async (run) => (await retryKept(run.processInstanceKey, fromStep, context, requester)) ?? false,
   );
@@ -265,7 +265,7 @@ async function retryInHistory(
     const key = await restartEnded(run, { fromStep }, history, context, requester);
     return isProblem(key) ? key : true;
   };
-  return await changePage(found, context, (slice) => changeEach(linesOf(slice), atOnce, retry));
+  return await changePage(found, context, (slice) => changeEach(sequencesOf(slice), atOnce, retry));
 }
 
 /** The children that have inherited all of `tags`. Such tags select the caller, so the child stays if the caller does. */

@@ -71,8 +71,8 @@ export async function pageToRetry(history: RunHistory, filter: Filter<'runs'>, t
     : oldestPage(history, filter, token, limit));
   if (isProblem<Refusal>(page)) return page;
   const { runs } = page;
-  const hasShortLines = linesOf(runs).every(({ length }) => length <= RETRIED_SLOWLY.limit);
-  if (hasShortLines && (await history.readAhead(runs.filter(({ isOpen }) => !isOpen)))) return page;
+  const hasShortSequences = sequencesOf(runs).every(({ length }) => length <= RETRIED_SLOWLY.limit);
+  if (hasShortSequences && (await history.readAhead(runs.filter(({ isOpen }) => !isOpen)))) return page;
   if (runs.length > RETRIED_SLOWLY.limit) return await pageToRetry(history, filter, token, RETRIED_SLOWLY.limit);
   return { ...page, atOnce: RETRIED_SLOWLY.atOnce };
 }
@@ -186,13 +186,13 @@ function isKey(text: string): boolean {
 }
 
 /** Groups the runs that share an id or a sequence. */
-export function linesOf<R extends Pick<Run, 'businessId' | 'processInstanceKey'>>(runs: readonly R[]): readonly (readonly R[])[] {
-  const lines = new Map<string, readonly R[]>();
+export function sequencesOf<R extends Pick<Run, 'businessId' | 'processInstanceKey'>>(runs: readonly R[]): readonly (readonly R[])[] {
+  const sequences = new Map<string, readonly R[]>();
   for (const run of runs) {
     const name = run.businessId ?? run.processInstanceKey;
-    lines.set(name, [...(lines.get(name) ?? []), run]);
+    sequences.set(name, [...(sequences.get(name) ?? []), run]);
   }
-  return [...lines.values()];
+  return [...sequences.values()];
 }
 
 /** Empty behind the last page. */
