@@ -12,7 +12,7 @@ import { until } from '../cluster/until.ts';
 import { FORMAT_0, offered } from './calls.ts';
 
 const WAIT_MS = 60_000;
-const TEXTS = Array.from({ length: 40 }, (_, index) => `text-${index}`);
+const ROUTING_KEYS = Array.from({ length: 40 }, (_, index) => `text-${index}`);
 
 interface World {
   readonly connect: (options?: ClientOptions) => Client;
@@ -30,7 +30,9 @@ const placeOf = ({ key }: { readonly key: string }): bigint => BigInt(key) >> 51
 async function partitions(from: number, to: number, isSettled: boolean): Promise<World> {
   const cluster = await startCluster(inProcess(), { flags: { partitions: from, clock: 'controlled' } });
   onTestFinished(() => cluster.stop());
-  const [id = '', sequence = ''] = ['', SEQUENCE_PREFIX].map((prefix) => TEXTS.find((text) => partitionOfMessage(prefix + text, 2) === 2));
+  const [id = '', sequence = ''] = ['', SEQUENCE_PREFIX].map((prefix) =>
+    ROUTING_KEYS.find((routingKey) => partitionOfMessage(prefix + routingKey, 2) === 2),
+  );
   const client = connect(cluster.broker(0), { deadline: '1m' });
   const probe = (): Promise<{ key: string }> =>
     client.enqueue('probe', {}, { id, keepId: 0 }).then((run) => client.runs.cancel(run).then(() => run));
@@ -60,9 +62,9 @@ async function clusters(change: 'join' | 'drain'): Promise<World> {
   };
   const [ids, sequences]: [string[], string[]] = [[], []];
   await until(async () => {
-    for (const text of TEXTS) {
-      if (ids.length < 3 && (await isInSecond({ id: text }))) ids.push(text);
-      if (sequences.length < 1 && (await isInSecond({ sequence: text }))) sequences.push(text);
+    for (const routingKey of ROUTING_KEYS) {
+      if (ids.length < 3 && (await isInSecond({ id: routingKey }))) ids.push(routingKey);
+      if (sequences.length < 1 && (await isInSecond({ sequence: routingKey }))) sequences.push(routingKey);
     }
     return ids.length === 3 && sequences.length === 1;
   }, WAIT_MS);

@@ -3,7 +3,7 @@ import '@millrace/broker/in-process';
 import type { EnqueueOptions } from '@millrace/client';
 import { createTestBroker } from '@millrace/worker/testing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { searchTextsOfOthers } from '../../../broker/src/core/engine/fleet/foreign-routing-keys.ts';
+import { searchRoutingKeysOfOthers } from '../../../broker/src/core/engine/fleet/foreign-routing-keys.ts';
 import { answeredRun, LASTING_REQUESTS } from '../../../broker/src/core/engine/runs/lasting-requests.ts';
 import { ROUTING_SETTLE_MS } from '../../../broker/src/core/engine/state/routing.ts';
 import { type Delivery, EngineCluster } from '../../../broker/src/core/engine/testing/engine-cluster.suite.ts';
@@ -12,7 +12,7 @@ import { counterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { partitionOfMessage } from '../../../broker/src/core/protocol/partition-of-message.ts';
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { redirectedTo } from '../../../broker/src/core/protocol/redirection.ts';
-import { hashOf, ownerOf, type TextHolders } from '../../../broker/src/core/protocol/text-owner.ts';
+import { hashOf, ownerOf, type RoutingKeyHolders } from '../../../broker/src/core/protocol/routing-key-owner.ts';
 import { type ValueTypeName, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import { jobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { LASTING_PART } from '../../../broker/src/core/protocol/values/lasting-request.ts';
@@ -137,7 +137,7 @@ class Partitions extends EngineCluster {
     return this.run(partitionId, command as AnyCommand, requestId);
   }
 
-  /** Follows redirections as a gateway does. Every second text is also the id of its job. */
+  /** Follows redirections as a gateway does. Every second routing key is also the id of its job. */
   enqueue(n: number, at = partitionOfMessage(`text-${n}`, this.engines.length), more = {}): object | string {
     const named = n % 2 === 0 && { businessId: `text-${n}`, enqueued: jobOptions.complete({ idScope: 'job.mail', ifExists: 'REPLACE' }) };
     const value = { bpmnProcessId: 'job.mail', requestId: `text-${n}`, lastingDigest: `digest-${n}`, ...named, ...more };
@@ -268,9 +268,9 @@ describe('partitions', () => {
     const { state } = cluster.engines[0]!;
     vi.spyOn(state.lastingRequests.paged, 'pageOut').mockReturnValue();
     for (const n of odd) cluster.enqueue(n);
-    const list = { era: 1, ownerWeights: [], clusters: [0, 1].map((id) => ({ id, state: 'active' })) } as unknown as TextHolders;
-    const others = odd.map((n) => `text-${n}`).filter((text) => ownerOf(list, text) !== 0);
+    const list = { era: 1, ownerWeights: [], clusters: [0, 1].map((id) => ({ id, state: 'active' })) } as unknown as RoutingKeyHolders;
+    const others = odd.map((n) => `text-${n}`).filter((routingKey) => ownerOf(list, routingKey) !== 0);
     expect(others.length).toBeGreaterThan(0);
-    expect(searchTextsOfOthers(state, list, 0).advance()?.toSorted()).toEqual(others.map(hashOf).toSorted());
+    expect(searchRoutingKeysOfOthers(state, list, 0).advance()?.toSorted()).toEqual(others.map(hashOf).toSorted());
   });
 });

@@ -1,7 +1,7 @@
 /** The table of run ids, and the migration of the messages in which old releases have held ids. */
 import { describe, expect, test } from 'vitest';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
-import { searchTextsOfOthers } from '../../../broker/src/core/engine/fleet/foreign-routing-keys.ts';
+import { searchRoutingKeysOfOthers } from '../../../broker/src/core/engine/fleet/foreign-routing-keys.ts';
 import { answeredRun } from '../../../broker/src/core/engine/runs/lasting-requests.ts';
 import { MIGRATED_AT_ONCE_MAX } from '../../../broker/src/core/engine/runs/reservations.ts';
 import { ROUTING_SETTLE_MS } from '../../../broker/src/core/engine/state/routing.ts';
@@ -15,7 +15,7 @@ import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/
 import { messageOfHold } from '../../../broker/src/core/protocol/legacy-holds.ts';
 import { partitionOfMessage } from '../../../broker/src/core/protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import { hashOf, ownerOf, type TextHolders } from '../../../broker/src/core/protocol/text-owner.ts';
+import { hashOf, ownerOf, type RoutingKeyHolders } from '../../../broker/src/core/protocol/routing-key-owner.ts';
 import { type ValueTypeName, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import { type JobOptions, jobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { recordSelection } from '../../../broker/src/shell/downstream/exporters/exported-records.ts';
@@ -178,13 +178,13 @@ describe('the migration', () => {
     expect(ids.map((id) => cluster.enqueue(id))).toEqual(repeatsOf(first));
   });
 
-  test('hides no text from the search of a fleet', () => {
+  test('hides no routing key from the search of a fleet', () => {
     const cluster = new Partitions(1);
     for (const id of idsOf(20)) cluster.ended(id);
-    const list = { era: 1, ownerWeights: [], clusters: [0, 1].map((id) => ({ id, state: 'active' })) } as unknown as TextHolders;
+    const list = { era: 1, ownerWeights: [], clusters: [0, 1].map((id) => ({ id, state: 'active' })) } as unknown as RoutingKeyHolders;
     const hashes = idsOf(20).flatMap((id) => (ownerOf(list, id) === 0 ? [] : hashOf(id)));
     cluster.useOldLog();
-    const search = () => searchTextsOfOthers((cluster.engines[0] as Engine).state, list, 0);
+    const search = () => searchRoutingKeysOfOthers((cluster.engines[0] as Engine).state, list, 0);
     const begun = search();
     begun.advance();
     cluster.pass(1);

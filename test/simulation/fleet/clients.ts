@@ -15,7 +15,7 @@ const TIME_TO_LIVE_MS = 3_600_000n;
 /** Longest time until an impatient client repeats a call, in milliseconds. */
 const IMPATIENT_MS_MAX = 200;
 /** So few business ids, and keys of start messages, that calls compete for them. */
-const SHARED_TEXTS = 3;
+const SHARED_ROUTING_KEYS = 3;
 /** After these, a call may have taken effect. */
 const UNKNOWN: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]);
 /** All other codes are faults of the fleet. Only a correlation may find nothing. */
@@ -76,7 +76,7 @@ export class Clients {
 
   /** Does what one client would do next. */
   act(isMeetingsOnly: boolean): void {
-    const shared = `s${this.#random.integer(SHARED_TEXTS)}`;
+    const shared = `s${this.#random.integer(SHARED_ROUTING_KEYS)}`;
     const half = (): unknown => this.#halves.splice(this.#random.integer(this.#halves.length || 1), 1)[0]?.();
     if (isMeetingsOnly) return void (this.#random.integer(3) === 0 ? this.#beginMeeting() : half());
     const actions: readonly (readonly [weight: number, run: () => unknown])[] = [

@@ -56,7 +56,7 @@ function asksOf({ clients, logs }: Evidence): readonly Ask[] {
 }
 
 function nameOfDouble({ effect, hasId }: Ask): string {
-  if (hasId) return 'text held twice';
+  if (hasId) return 'routing key held twice';
   return effect === 'paid' || effect === 'ordered' ? 'message twice' : effect === 'audit' ? 'signal twice' : 'created twice';
 }
 
@@ -81,17 +81,20 @@ function mayDouble(evidence: Evidence, { label, effect, hasId }: Ask, effects: r
 /** No two instances with one business id run at once, and no two that messages with one key have started. */
 export const locksHold: Check = (evidence) => {
   const { logs, excuses } = evidence;
-  const textOf = ({ processId, variables }: Instance): string | undefined =>
+  const routingKeyOf = ({ processId, variables }: Instance): string | undefined =>
     processId === 'ordered' ? variables.key : variables.businessId;
   for (const instances of [logs.of('plain'), logs.of('ordered')])
-    for (const one of instances.filter(textOf)) {
+    for (const one of instances.filter(routingKeyOf)) {
       const overlaps = (other: Instance): boolean =>
-        other !== one && textOf(other) === textOf(one) && other.startedMs >= one.startedMs && other.startedMs < (one.endedMs ?? Infinity);
+        other !== one &&
+        routingKeyOf(other) === routingKeyOf(one) &&
+        other.startedMs >= one.startedMs &&
+        other.startedMs < (one.endedMs ?? Infinity);
       const isExcused = ({ key, startedMs }: Instance): boolean =>
         isExcusedAt(evidence, one.key, 'lockTwice', `instance ${key}`, [instant(startedMs)]) ||
         excuses.covers('idTwice', `instance ${key}`, [one.startedMs, startedMs].map(instant));
       const other = instances.filter(overlaps).find((instance) => !isExcused(instance));
-      if (other !== undefined) return `text held twice: ${describe(other)} began while ${describe(one)} ran`;
+      if (other !== undefined) return `routing key held twice: ${describe(other)} began while ${describe(one)} ran`;
     }
   return undefined;
 };

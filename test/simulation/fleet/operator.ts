@@ -42,7 +42,7 @@ export class Operator {
     this.#choices = ['add', 'add', 'weight', 'drain', 'drain', 'drain', 'activate', 'activate', 'activate', 'remove', ...drastic];
   }
 
-  /** Resolves with whether the owners of texts may have changed. */
+  /** Resolves with whether the owners of routing keys may have changed. */
   async act(): Promise<boolean> {
     const fleet = this.#fleet;
     const change = fleet.anyOf(this.#choices);

@@ -5,7 +5,7 @@
  */
 import { entryOf, type FleetEntry, type FleetList } from '../../../broker/src/core/protocol/fleet-list.ts';
 import * as places from '../../../broker/src/core/protocol/message-places.ts';
-import { hashOf, orderOf } from '../../../broker/src/core/protocol/text-owner.ts';
+import { hashOf, orderOf } from '../../../broker/src/core/protocol/routing-key-owner.ts';
 import { clusterEntry, clusterList } from '../../../broker/src/core/protocol/values/fleet.ts';
 
 /** Simpler designs. Each of them loses a message, or keeps the cost. */

@@ -94,9 +94,9 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
     'deliveries arrive, and their acknowledgements are lost',
   ),
   directed('a start goes elsewhere after it was sent', /^(start|signal) twice/, 'deliveries arrive, and their acknowledgements are lost'),
-  refuted('new weights leave no former owners', /^text held twice/, { weighRate: 2 }),
-  directed('the log has no era', /^text held twice/, 'calls are repeated while proxies have different lists', { proxies: 2 }),
-  refuted('a call steps aside to another cluster', /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
+  refuted('new weights leave no former owners', /^routing key held twice/, { weighRate: 2 }),
+  directed('the log has no era', /^routing key held twice/, 'calls are repeated while proxies have different lists', { proxies: 2 }),
+  refuted('a call steps aside to another cluster', /^routing key held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {
     name: 'a create that may have been written is repeated at a second cluster',
     breaks: /^created twice/,

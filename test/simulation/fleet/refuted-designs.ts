@@ -13,7 +13,7 @@ import { withPlaces } from '../../../broker/src/core/protocol/message-places.ts'
 import { partitionOfMessage } from '../../../broker/src/core/protocol/partition-of-message.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { RecordOf, Rejection } from '../../../broker/src/core/protocol/record.ts';
-import { claimedEra } from '../../../broker/src/core/protocol/text-owner.ts';
+import { claimedEra } from '../../../broker/src/core/protocol/routing-key-owner.ts';
 import type { Value, ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
 import { FleetClusters } from '../../../broker/src/shell/gateway/proxy/fleet-clusters.ts';
 import type { Refusal } from '../../../broker/src/shell/gateway/service/requests/refusal.ts';

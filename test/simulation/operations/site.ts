@@ -120,7 +120,7 @@ export class Site implements Part {
     const life = this.#life;
     const member = members[this.random.integer(members.length)] ?? 0;
     const gateway = this.cluster.gateway(member);
-    const partition = gateway?.router.ofText(label);
+    const partition = gateway?.router.ofRoutingKey(label);
     if (partition === undefined || isProblem(partition)) return;
     const value = valueTypes.MESSAGE.codec.complete({ name: 'kept', correlationKey: label, timeToLive: 7 * DAY_MS });
     const answer = await partition.submit({ valueType: 'MESSAGE', intent: 'PUBLISH', key: -1, value } satisfies AnyCommand);

@@ -82,7 +82,7 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'nobody asks a promoted cluster about its ids while it joins again',
-    breaks: /^text held twice/,
+    breaks: /^routing key held twice/,
     occasion: 'isolated',
     scenario: 'calls are repeated while the promoted cluster joins again',
     knobs: SILENT,

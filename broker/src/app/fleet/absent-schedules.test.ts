@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { SCHEDULE_NAMES_MAX } from '../../core/engine/fleet/report.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
-import { ownerOf } from '../../core/protocol/text-owner.ts';
-import { scheduleSettings, scheduleText } from '../../core/protocol/values/schedule.ts';
+import { ownerOf } from '../../core/protocol/routing-key-owner.ts';
+import { scheduleRoutingKey, scheduleSettings } from '../../core/protocol/values/schedule.ts';
 import { LinkedClusters, model } from './linked-clusters.suite.ts';
 
 test('the list names them while it is away, and the log when it is declared lost', async () => {
@@ -11,9 +11,9 @@ test('the list names them while it is away, and the log when it is declared lost
   await clusters.deploy('a', model('service-task.bpmn'));
   const settings = scheduleSettings.complete({ processId: 'service-task', cron: '@yearly' });
   const all = Array.from({ length: 100 }, (_, index) => `c${index}`);
-  const ids = all.filter((id) => ownerOf(clusters.list('a'), scheduleText(id)) === 1).slice(0, SCHEDULE_NAMES_MAX + 2);
+  const ids = all.filter((id) => ownerOf(clusters.list('a'), scheduleRoutingKey(id)) === 1).slice(0, SCHEDULE_NAMES_MAX + 2);
   for (const scheduleId of ids)
-    await clusters.submit('b', partitionOfMessage(scheduleText(scheduleId), 2), 'SCHEDULE', 'SET', { scheduleId, settings });
+    await clusters.submit('b', partitionOfMessage(scheduleRoutingKey(scheduleId), 2), 'SCHEDULE', 'SET', { scheduleId, settings });
   const named = async () => {
     await clusters.scheduler.runFor(3_000);
     const { reports } = await clusters.ok(clusters.fleet('a').listClusters({ localOnly: true }, {}));

@@ -1,7 +1,7 @@
 /** Founding a fleet, and adding clusters to it. */
 import type { ClusterSpec } from '@millrace/proto/v1/fleet';
 import { expect, test } from 'vitest';
-import { formerOwnersOf, ownerOf } from '../../core/protocol/text-owner.ts';
+import { formerOwnersOf, ownerOf } from '../../core/protocol/routing-key-owner.ts';
 import { LinkedClusters, model, problemOf, spec } from './linked-clusters.suite.ts';
 
 async function alone(...ids: readonly number[]): Promise<LinkedClusters> {
@@ -28,11 +28,11 @@ test('callers that found at once, with lists in different order, get one fleet',
 
 test('within half a second of the founding, no cluster is asked about an id that it does not hold', async () => {
   const clusters = await alone(0, 1);
-  const texts = Array.from({ length: 40 }, (_, index) => `order-${index}`);
+  const routingKeys = Array.from({ length: 40 }, (_, index) => `order-${index}`);
   await clusters.deploy('a', model('service-task.bpmn'));
   const older: { readonly businessId: string; readonly partitionId: number; readonly key: number }[] = [];
   // Only the partition of a business id takes it.
-  for (const businessId of texts.slice(0, 8))
+  for (const businessId of routingKeys.slice(0, 8))
     for (const partitionId of [1, 2]) {
       const draft = { bpmnProcessId: 'service-task', businessId };
       const { intent, value } = await clusters.submit('a', partitionId, 'PROCESS_INSTANCE_CREATION', 'CREATE', draft);
@@ -41,7 +41,7 @@ test('within half a second of the founding, no cluster is asked about an id that
   await clusters.ok(found(clusters, 'a', 'ab'));
   await clusters.scheduler.runFor(500);
   // The list of the other cluster is what a proxy has when the home is lost.
-  const asked = (): string[] => texts.filter((text) => formerOwnersOf(clusters.list('b'), text).length > 0);
+  const asked = (): string[] => routingKeys.filter((routingKey) => formerOwnersOf(clusters.list('b'), routingKey).length > 0);
   const moved = older.filter(({ businessId }) => ownerOf(clusters.list('b'), businessId) === 1);
   expect(new Set(moved.map(({ partitionId }) => partitionId)).size).toBe(2);
   expect(asked()).toEqual(moved.map(({ businessId }) => businessId));

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { isPlaced } from '../../core/protocol/message-places.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
-import { orderOf } from '../../core/protocol/text-owner.ts';
+import { orderOf } from '../../core/protocol/routing-key-owner.ts';
 import { LinkService } from '../../gen/proto/millrace/fleet/v1/link.ts';
 import { LinkedClusters, model, spec } from './linked-clusters.suite.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { isPlaced, isReweighing } from '../../core/protocol/message-places.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
-import { claimedEra, orderOf, ownerOf } from '../../core/protocol/text-owner.ts';
+import { claimedEra, orderOf, ownerOf } from '../../core/protocol/routing-key-owner.ts';
 import { LinkedClusters, model, spec } from './linked-clusters.suite.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];

@@ -1,4 +1,6 @@
-/** What a proxy tells a cluster about the text of a command, and the rejections that send the proxy on. See `text-owner.ts`. */
+/**
+ * What a proxy tells a cluster about the routing key of a command, and the rejections that send the proxy on. See `routing-key-owner.ts`.
+ */
 
 import type { Reason } from './reasons.ts';
 import { type AnyCommand, type Rejection, rejection } from './record.ts';

@@ -17,7 +17,7 @@ export function entryOf(list: FleetList, clusterId: number): FleetEntry | undefi
   return list.clusters.find(({ id }) => id === clusterId);
 }
 
-/** The ids of the clusters that own texts in the era of the list, ascending. There is at least one. */
+/** The ids of the clusters that own routing keys in the era of the list, ascending. There is at least one. */
 export function ownersOf(list: FleetList): readonly number[] {
   return list.clusters.filter(({ state, isForeign }) => state === 'active' && !isForeign).map(({ id }) => id);
 }

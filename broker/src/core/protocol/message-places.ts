@@ -11,7 +11,7 @@
  * elements subscribe by the former ones in each cluster until it has looked for its strays.
  */
 import { CLUSTERS_MAX, entryOf, type FleetEntry, type FleetList, isLinked } from './fleet-list.ts';
-import { hashOf, orderOf, ownerSet } from './text-owner.ts';
+import { hashOf, orderOf, ownerSet } from './routing-key-owner.ts';
 import { areSameWeights, type Weights } from './weighted-scores.ts';
 
 /** Stands in a set of rivals for the weights in force, while others are to follow. Like a rival, they keep keys from a cluster. */

@@ -10,7 +10,7 @@ function oracle(key: string, count: number): number {
   return Number(rest < 0n ? -rest : rest) + 1;
 }
 
-test('every text goes where the hash of its signed UTF-8 bytes says', async () => {
+test('every routing key goes where the hash of its signed UTF-8 bytes says', async () => {
   await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.integer({ min: 1, max: 63 }), (key, count) => {
       expect(partitionOfMessage(key, count)).toBe(oracle(key, count));

@@ -1,5 +1,5 @@
 /**
- * Moves the buffered messages and the holds of a draining cluster to the owners of their texts. A message stays in the buffer, for
+ * Moves the buffered messages and the holds of a draining cluster to the owners of their routing keys. A message stays in the buffer, for
  * no process, until the owner has it. So one of the two clusters always refuses its id.
  */
 import { type Rejection, rejection } from '../../protocol/record.ts';

@@ -3,7 +3,7 @@
 import { entryOf, type FleetEntry, type FleetList, isNewerList } from '../../protocol/fleet-list.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { settled } from '../../protocol/text-owner.ts';
+import { settled } from '../../protocol/routing-key-owner.ts';
 import { fleet } from '../../protocol/values/fleet.ts';
 import { DEFAULT_WEIGHT } from '../../protocol/weighted-scores.ts';
 import { definitionsDigest } from '../bpmn/deployment/stored-deployments.ts';

@@ -3,7 +3,7 @@
 import { counterOfKey } from '../../protocol/key.ts';
 import { holdOfDelivery } from '../../protocol/legacy-holds.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { ownerOf } from '../../protocol/text-owner.ts';
+import { ownerOf } from '../../protocol/routing-key-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { startElsewhere, startInCluster, takesStart } from '../bpmn/messages/event-starts.ts';
 import { expireMessage, handOverNext } from '../bpmn/messages/messages.ts';

@@ -54,7 +54,7 @@ function create(p: Processing, command: Command, awaited: boolean): Rejection | 
   return startInstance(p, command, row, model, awaited);
 }
 
-/** A former owner of the text only says whether it holds it, also while it takes no new instances. */
+/** A former owner of the routing key only says whether it holds it, also while it takes no new instances. */
 function refuseInFleet(p: Processing, value: Command['value']): Rejection | undefined {
   if (value.claim !== 'IF_HELD') return refuseEra(p, value) ?? refuseCreate(p);
   return refuseRunning(p, value, processIdOf(p, value)) ?? refuseEra(p, value) ?? verdict('notHeld');

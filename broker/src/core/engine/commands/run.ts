@@ -19,7 +19,7 @@ import { bytesProblem } from '../processing/instance-limits.ts';
 import type { Processing, Processor, Processors } from '../processing/processing.ts';
 import { refuseUnsealing } from '../processing/sealed-variables.ts';
 import { replaceLocal, visibleVariables } from '../processing/variables.ts';
-import { ownsText, refuseEra } from '../routing/claims.ts';
+import { ownsRoutingKey, refuseEra } from '../routing/claims.ts';
 import { redirectMessage } from '../routing/routing.ts';
 import { dropFailedRun, linkRun, sealFailedRun, unsealFailedRun } from '../runs/failed-runs.ts';
 import { retriedJournal } from '../runs/kept-children.ts';
@@ -125,7 +125,7 @@ function free(p: Processing, asked: Asked): Rejection | undefined {
   const refused = holder === undefined ? notHere(p, asked) : redirectMessage(p, asked.businessId);
   if (!endReferral(p, asked) && refused !== undefined) return refused;
   const sequence = sequenceOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
-  const isFormerOwner = asked.claim === 'IF_HELD' || (asked.claim === 'IF_KNOWN' && !ownsText(p, asked.businessId));
+  const isFormerOwner = asked.claim === 'IF_HELD' || (asked.claim === 'IF_KNOWN' && !ownsRoutingKey(p, asked.businessId));
   // A run may have moved here since the gateway has looked for it.
   if (refused === undefined && (asked.idInSequence !== '' || !isShared(p, sequence))) {
     if (!asked.keepsId) freeId(p, sequence);

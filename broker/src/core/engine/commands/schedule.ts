@@ -12,7 +12,7 @@ import {
   type ScheduleSettings,
   type ScheduleValue,
   scheduleAnswer,
-  scheduleText,
+  scheduleRoutingKey,
 } from '../../protocol/values/schedule.ts';
 import type { Processing, Processor, Processors } from '../processing/processing.ts';
 import { refuseEra } from '../routing/claims.ts';
@@ -62,7 +62,7 @@ function find(p: Processing, asked: ScheduleValue): ScheduleDraft | Rejection | 
   if (draft !== undefined) return draft;
   // The gateway asks again until the move has ended.
   if (schedules.frozen(name) !== undefined) return redirection(p.config.partitionId);
-  const elsewhere = redirectMessage(p, scheduleText(asked.scheduleId)) ?? refuseEra(p, asked);
+  const elsewhere = redirectMessage(p, scheduleRoutingKey(asked.scheduleId)) ?? refuseEra(p, asked);
   if (elsewhere !== undefined) return elsewhere;
   if (asked.claim === 'IF_HELD') return verdict('notHeld');
   const owner = clusterOfSchedule(p, asked);

@@ -1,7 +1,7 @@
 /** The list and the keys after a forced home, a promotion or a restore. */
 import { expect, test } from 'vitest';
 import type { FleetEntry } from '../../protocol/fleet-list.ts';
-import { formerOwnersOf, ownerOf, settled, withEra } from '../../protocol/text-owner.ts';
+import { formerOwnersOf, ownerOf, settled, withEra } from '../../protocol/routing-key-owner.ts';
 import { clusterEntry, fleet as fleetType } from '../../protocol/values/fleet.ts';
 import { timeline } from '../../protocol/values/timeline.ts';
 import { EngineFleet } from '../testing/engine-fleet.suite.ts';

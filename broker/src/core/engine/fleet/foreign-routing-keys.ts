@@ -1,14 +1,21 @@
 /**
- * Finds the texts that a partition holds although another cluster owns them, and its strays. Within an era it gets no further ones, so
- * each row needs one look, and what was found only shrinks. It only reads the state.
+ * Finds the routing keys that a partition holds although another cluster owns them, and its strays. Within an era it gets no further ones,
+ * so each row needs one look, and what was found only shrinks. It only reads the state.
  */
 
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
 import { isHeldId } from '../../protocol/legacy-holds.ts';
 import { isPlace } from '../../protocol/message-places.ts';
-import { type HashedText, HELD_HASHES_MAX, hashed, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
+import {
+  type HashedRoutingKey,
+  HELD_HASHES_MAX,
+  hashed,
+  ownerOf,
+  type RoutingKeyHolders,
+  routingKeyOfMessage,
+} from '../../protocol/routing-key-owner.ts';
 import { LEAVING } from '../../protocol/values/message.ts';
-import { scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
+import { scheduleName, scheduleRoutingKey } from '../../protocol/values/schedule.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { requestIdOf } from '../state/enqueue-requests.ts';
 import type { WalkedRows } from '../state/paged-rows.ts';
@@ -20,31 +27,31 @@ import type { Table } from '../state/table.ts';
 const SEEN_ROWS_MAX = 20_000;
 const KEPT_ROWS_MAX = 50;
 
-/** Returns the text of one row; empty if it has none, or is gone. */
-type HeldText<T = string> = () => T | '';
-type Text = string | HashedText;
+/** Returns the routing key of one row; empty if it has none, or is gone. */
+type ReadRoutingKey<T = string> = () => T | '';
+type RoutingKey = string | HashedRoutingKey;
 
-export function searchTextsOfOthers(state: State, list: TextHolders, clusterId: number): HeldTextSearch<Text> {
-  return new HeldTextSearch(heldTexts(state), (text) => ownerOf(list, text) !== clusterId);
+export function searchRoutingKeysOfOthers(state: State, list: RoutingKeyHolders, clusterId: number): RoutingKeySearch<RoutingKey> {
+  return new RoutingKeySearch(heldRoutingKeys(state), (routingKey) => ownerOf(list, routingKey) !== clusterId);
 }
 
 /** See `protocol/message-places.ts`. */
-export function searchStrays(state: State, list: FleetList, own: FleetEntry): HeldTextSearch {
-  return new HeldTextSearch(keysOfMessages(state), (key) => !isPlace(list, own, key));
+export function searchStrays(state: State, list: FleetList, own: FleetEntry): RoutingKeySearch {
+  return new RoutingKeySearch(keysOfMessages(state), (key) => !isPlace(list, own, key));
 }
 
 /** The search under one list. */
-export class HeldTextSearch<T extends Text = string> {
-  readonly #isOfOthers: (text: T) => boolean;
+export class RoutingKeySearch<T extends RoutingKey = string> {
+  readonly #isOfOthers: (routingKey: T) => boolean;
   /** Undefined when all were seen. */
-  #rows: Iterator<HeldText<T>> | undefined;
+  #rows: Iterator<ReadRoutingKey<T>> | undefined;
   /** The row that is looked at, and the number of those before it in this step. A step that lacks the row goes on there. */
-  #next: IteratorResult<HeldText<T>> | undefined;
+  #next: IteratorResult<ReadRoutingKey<T>> | undefined;
   #seen = 0;
-  /** Each row with the hash of its text, in the order in which they were last seen. */
-  readonly #found = new Map<HeldText<T>, number>();
+  /** Each row with the hash of its routing key, in the order in which they were last seen. */
+  readonly #found = new Map<ReadRoutingKey<T>, number>();
 
-  constructor(rows: Iterator<HeldText<T>>, isOfOthers: (text: T) => boolean) {
+  constructor(rows: Iterator<ReadRoutingKey<T>>, isOfOthers: (routingKey: T) => boolean) {
     this.#isOfOthers = isOfOthers;
     this.#rows = rows;
   }
@@ -71,75 +78,79 @@ export class HeldTextSearch<T extends Text = string> {
     return this.#rows === undefined ? [...this.#found.values()] : undefined;
   }
 
-  #look(row: HeldText<T>): boolean {
-    const text = row();
-    const isFound = text !== '' && this.#isOfOthers(text);
-    if (isFound) this.#found.set(row, hashed(text).hash);
+  #look(row: ReadRoutingKey<T>): boolean {
+    const routingKey = row();
+    const isFound = routingKey !== '' && this.#isOfOthers(routingKey);
+    if (isFound) this.#found.set(row, hashed(routingKey).hash);
     return isFound;
   }
 }
 
-function* heldTexts(state: State): Generator<HeldText<Text>> {
+function* heldRoutingKeys(state: State): Generator<ReadRoutingKey<RoutingKey>> {
   const { creations, messageStarts, buffered, requests, enqueueRequests, lastingRequests, schedules } = state;
   // By name, because a schedule leaves its table while it moves, and may return.
   for (const { tenantId, scheduleId } of [...schedules.all()]) {
     const name = scheduleName(tenantId, scheduleId);
-    yield () => ((schedules.keyOf(name) ?? schedules.frozen(name)) === undefined ? '' : scheduleText(scheduleId));
+    yield () => ((schedules.keyOf(name) ?? schedules.frozen(name)) === undefined ? '' : scheduleRoutingKey(scheduleId));
   }
-  yield* pagedTextsOf(creations.paged, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
-  yield* textsOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
-  yield* pagedTextsOf(buffered, ({ value }) => ('businessId' in value ? value.businessId : value.messageId && textOfMessage(value)));
-  for (const { paged } of [requests.createsByAge, requests.byAge]) yield* textsAt(paged, paged.allKeys(), textOfRequest);
+  yield* pagedRoutingKeysOf(creations.paged, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
+  yield* routingKeysOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
+  yield* pagedRoutingKeysOf(buffered, ({ value }) =>
+    'businessId' in value ? value.businessId : value.messageId && routingKeyOfMessage(value),
+  );
+  for (const { paged } of [requests.createsByAge, requests.byAge]) yield* routingKeysAt(paged, paged.allKeys(), routingKeyOfRequest);
   for (const name of enqueueRequests.byAge.paged.allKeys()) yield () => (enqueueRequests.table.has(name) ? requestIdOf(name) : '');
-  yield* pagedTextsOf(lastingRequests.paged, ({ routedBy }) => routedBy);
+  yield* pagedRoutingKeysOf(lastingRequests.paged, ({ routedBy }) => routedBy);
 }
 
 /** An offer can outlast its message, and a start lock draws the messages for its process. */
-function* keysOfMessages({ messages, messageSubscriptions, messageStarts }: State): Generator<HeldText> {
-  yield* pagedTextsOf(messages.paged, ({ value }) => (isHeldId(value) || value.onlyProcessId === LEAVING ? '' : value.correlationKey));
+function* keysOfMessages({ messages, messageSubscriptions, messageStarts }: State): Generator<ReadRoutingKey> {
+  yield* pagedRoutingKeysOf(messages.paged, ({ value }) =>
+    isHeldId(value) || value.onlyProcessId === LEAVING ? '' : value.correlationKey,
+  );
   for (const key of messageSubscriptions.offers.keys())
     yield () => {
       const row = messageSubscriptions.get(key);
       return row?.state === 'CORRELATING' ? row.value.correlationKey : '';
     };
-  yield* textsOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
+  yield* routingKeysOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
 }
 
-function* textsOf<R extends object>(table: Table<number, R>, textOf: (row: R) => string): Generator<HeldText> {
+function* routingKeysOf<R extends object>(table: Table<number, R>, routingKeyOf: (row: R) => string): Generator<ReadRoutingKey> {
   for (let piece = 0; piece < PIECES; piece++)
     for (const key of table.countersOf(piece))
       yield () => {
         const row = table.get(key);
-        return row === undefined ? '' : textOf(row);
+        return row === undefined ? '' : routingKeyOf(row);
       };
 }
 
-function* pagedTextsOf<R extends object, T>(paged: WalkedRows<number, R>, textOf: (row: R) => T): Generator<HeldText<T>> {
-  for (let piece = 0; piece < PIECES; piece++) yield* textsAt(paged, paged.table.countersOf(piece), textOf);
+function* pagedRoutingKeysOf<R extends object, T>(paged: WalkedRows<number, R>, routingKeyOf: (row: R) => T): Generator<ReadRoutingKey<T>> {
+  for (let piece = 0; piece < PIECES; piece++) yield* routingKeysAt(paged, paged.table.countersOf(piece), routingKeyOf);
 }
 
 /** Where rows are paged out, each is loaded for its first look only. */
-function* textsAt<K extends number | string, R extends object, T>(
+function* routingKeysAt<K extends number | string, R extends object, T>(
   paged: WalkedRows<K, R>,
   keys: readonly K[],
-  textOf: (row: R) => T,
-): Generator<HeldText<T>> {
+  routingKeyOf: (row: R) => T,
+): Generator<ReadRoutingKey<T>> {
   const isPaging = paged.size > 0;
   for (const [index, key] of keys.entries()) {
-    let text: T | '' | undefined;
+    let routingKey: T | '' | undefined;
     yield () => {
-      if (text !== undefined && paged.has(key)) return text;
+      if (routingKey !== undefined && paged.has(key)) return routingKey;
       paged.requireFrom(keys, index);
       const row = paged.table.get(key);
-      if (isPaging && text === undefined) paged.pageOut(key);
-      text = row === undefined ? '' : textOf(row);
-      return text;
+      if (isPaging && routingKey === undefined) paged.pageOut(key);
+      routingKey = row === undefined ? '' : routingKeyOf(row);
+      return routingKey;
     };
   }
 }
 
-function textOfRequest({ value }: RequestRow): string {
+function routingKeyOfRequest({ value }: RequestRow): string {
   if (value.requestId === '') return '';
-  if ('correlationKey' in value) return textOfMessage(value);
+  if ('correlationKey' in value) return routingKeyOfMessage(value);
   return ('businessId' in value && value.businessId) || value.requestId;
 }

@@ -4,7 +4,7 @@ import { file, message, path, referring, serviceTask, tag } from '../../model/te
 import { wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
-import { ownerOf } from '../../protocol/text-owner.ts';
+import { ownerOf } from '../../protocol/routing-key-owner.ts';
 import { timeline } from '../../protocol/values/timeline.ts';
 import { REOPENING_UNREPORTED_MS } from '../routing/claims.ts';
 import { KEPT_SIGNALS_MAX } from '../routing/fleet-deliveries.ts';

@@ -1,7 +1,7 @@
 /** The rules by which the home changes one cluster of the list. Each returns the entry afterwards, or why it cannot. */
 import { type FleetEntry, type FleetList, ownersOf } from '../../protocol/fleet-list.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
-import { formerOwnerOfAll } from '../../protocol/text-owner.ts';
+import { formerOwnerOfAll } from '../../protocol/routing-key-owner.ts';
 
 /** `asked` is the entry of the command, with the members that its intent needs. */
 export type EntryChange = (entry: FleetEntry, asked: FleetEntry, list: FleetList) => FleetEntry | Rejection;

@@ -1,11 +1,11 @@
-/** What the report of a cluster says about the messages, signals and texts of one partition. It only reads the state. */
+/** What the report of a cluster says about the messages, signals and routing keys of one partition. It only reads the state. */
 import { entryOf, type FleetList, isNewerList } from '../../protocol/fleet-list.ts';
 import { isPlaced, type PlaceFindings } from '../../protocol/message-places.ts';
 import type { EngineConfig } from '../processing/processing.ts';
 import { lacksNewKeys, lacksSubscriptions } from '../routing/copy-progress.ts';
 import { clusterIdOf } from '../routing/membership.ts';
 import type { State } from '../state/state.ts';
-import { type HeldTextSearch, searchStrays, searchTextsOfOthers } from './foreign-routing-keys.ts';
+import { type RoutingKeySearch, searchRoutingKeysOfOthers, searchStrays } from './foreign-routing-keys.ts';
 
 /** A broker of an earlier release reports no findings about places. */
 export interface MessagesReport extends Partial<PlaceFindings> {
@@ -17,7 +17,7 @@ export interface MessagesReport extends Partial<PlaceFindings> {
   readonly requestIds: number;
   /** The era for which `heldHashes` is complete; 0 if there is none. */
   readonly searchedEra: number;
-  /** Hashes of the texts that the partition holds and another cluster owns. Some may have ended. */
+  /** Hashes of the routing keys that the partition holds and another cluster owns. Some may have ended. */
   readonly heldHashes: readonly number[];
   /** Ids of the clusters that lack subscriptions of this partition. A message there could miss its instance. */
   readonly behind: readonly number[];
@@ -27,12 +27,12 @@ export interface MessagesReport extends Partial<PlaceFindings> {
 
 const UNKNOWN = { searchedEra: 0, heldHashes: [] };
 
-/** Keep one object for an engine, because the search for texts goes on from one report to the next. */
+/** Keep one object for an engine, because the search for routing keys goes on from one report to the next. */
 export class MessagesLeft {
   readonly #state: State;
   readonly #config: EngineConfig;
-  #texts: { readonly era: number; readonly search: ReturnType<typeof searchTextsOfOthers> } | undefined;
-  #strays: { readonly list: FleetList; readonly search: HeldTextSearch } | undefined;
+  #routingKeys: { readonly era: number; readonly search: ReturnType<typeof searchRoutingKeysOfOthers> } | undefined;
+  #strays: { readonly list: FleetList; readonly search: RoutingKeySearch } | undefined;
 
   constructor({ state, config }: { readonly state: State; readonly config: EngineConfig }) {
     this.#state = state;
@@ -85,12 +85,12 @@ export class MessagesLeft {
     const own = list && entryOf(list, clusterIdOf(this.#config));
     const isMoving = this.#isMoving;
     const isSettled = own?.formerSets.length === 0 && own.heldHashes.length === 0;
-    if (isMoving || isSettled || this.#texts?.era !== list?.era) this.#texts = undefined;
+    if (isMoving || isSettled || this.#routingKeys?.era !== list?.era) this.#routingKeys = undefined;
     if (list === undefined || own === undefined || own.state === 'joining') return UNKNOWN;
     if (isSettled) return { searchedEra: list.era, heldHashes: [] };
     if (isMoving) return UNKNOWN;
-    this.#texts ??= { era: list.era, search: searchTextsOfOthers(this.#state, list, own.id) };
-    const heldHashes = this.#texts.search.advance();
+    this.#routingKeys ??= { era: list.era, search: searchRoutingKeysOfOthers(this.#state, list, own.id) };
+    const heldHashes = this.#routingKeys.search.advance();
     return heldHashes === undefined ? UNKNOWN : { searchedEra: list.era, heldHashes };
   }
 }

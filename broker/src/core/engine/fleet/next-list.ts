@@ -1,7 +1,7 @@
-/** What follows from a change of the list for the owners of texts and the places of messages. */
+/** What follows from a change of the list for the owners of routing keys and the places of messages. */
 import { entryOf, type FleetList } from '../../protocol/fleet-list.ts';
 import { withPlaces } from '../../protocol/message-places.ts';
-import { formerOwnerOfAll, withEra } from '../../protocol/text-owner.ts';
+import { formerOwnerOfAll, withEra } from '../../protocol/routing-key-owner.ts';
 import { DEFAULT_WEIGHT, weightOf } from '../../protocol/weighted-scores.ts';
 
 /** Completes the list `after` a change, which has its version. Without places, a cluster may be unable to read weights. */

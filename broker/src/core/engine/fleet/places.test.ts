@@ -5,7 +5,7 @@ import { definitions, extended, message, path, referring, tag } from '../../mode
 import { entryOf } from '../../protocol/fleet-list.ts';
 import { LEVELS } from '../../protocol/levels.ts';
 import { type PlaceFindings, placedEntries } from '../../protocol/message-places.ts';
-import { formerOwnersOf, HELD_HASHES_MAX, orderOf, ownerOf } from '../../protocol/text-owner.ts';
+import { formerOwnersOf, HELD_HASHES_MAX, orderOf, ownerOf } from '../../protocol/routing-key-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { EngineFleet } from '../testing/engine-fleet.suite.ts';
 import { MessagesLeft, type MessagesReport } from './messages-left.ts';

@@ -6,7 +6,7 @@ import { type Claim, verdictOf } from '../../protocol/claim.ts';
 import type { FleetList } from '../../protocol/fleet-list.ts';
 import { reasonOfRecord } from '../../protocol/legacy-texts.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
-import { formerOwnersOf, HELD_HASHES_MAX, hashOf, ownerOf, settled } from '../../protocol/text-owner.ts';
+import { formerOwnersOf, HELD_HASHES_MAX, hashOf, ownerOf, settled } from '../../protocol/routing-key-owner.ts';
 import { EngineFleet } from '../testing/engine-fleet.suite.ts';
 import { MessagesLeft } from './messages-left.ts';
 
@@ -53,15 +53,15 @@ function outcomeOf(answer: AnyRecord | undefined): string {
 }
 
 /** A call of a proxy with this list. It pauses before each cluster. */
-function* call(list: FleetList, text: string, send: Send): Generator<undefined, string> {
+function* call(list: FleetList, routingKey: string, send: Send): Generator<undefined, string> {
   let claim: Claim['claim'] = 'AS_OWNER';
-  for (const id of formerOwnersOf(list, text)) {
+  for (const id of formerOwnersOf(list, routingKey)) {
     const outcome = outcomeOf(send(id, { era: list.era, claim: 'IF_HELD' }));
     if (outcome === 'locked') claim = 'AS_OWNER_LOCKED';
     else if (outcome !== 'notHeld') return outcome;
     yield;
   }
-  return outcomeOf(send(ownerOf(list, text), { era: list.era, claim }));
+  return outcomeOf(send(ownerOf(list, routingKey), { era: list.era, claim }));
 }
 
 function finish(steps: Generator<undefined, string>): string {
@@ -117,7 +117,7 @@ test.each([{ businessId: '@0:x' }, { requestId: '@0:x' }])('%o is found at its f
   expect(finish(call(before, '@0:y', creating(fleet, { businessId: '@0:y' })))).toBe('oldEra');
   expect(finish(call(fleet.list, '@0:x', creating(fleet, ids)))).toBe('businessId' in ids ? 'ALREADY_EXISTS' : 'CREATED');
   expect(fleet.events('PROCESS_INSTANCE_CREATION', 'CREATED')).toHaveLength(1);
-  expect(['@0:x', '@0:y'].map((text) => formerOwnersOf(narrowed(fleet, 0), text))).toEqual([[0], []]);
+  expect(['@0:x', '@0:y'].map((routingKey) => formerOwnersOf(narrowed(fleet, 0), routingKey))).toEqual([[0], []]);
   fleet.submit(0, 'SIGNAL', 'BROADCAST', { signalName: 'alarm' });
   fleet.pass(620);
   expect(formerOwnersOf(narrowed(fleet, 0), '@0:x')).toEqual([]);
@@ -142,12 +142,13 @@ test('a cluster that joins again keeps its message ids and start locks', () => {
   expect(starts(fleet).toSorted()).toEqual([0, 1]);
 });
 
-test('a business id from before the fleet counts, and its cluster settles although it holds texts of its own', () => {
+test('a business id from before the fleet counts, and its cluster settles although it holds routing keys of its own', () => {
   const fleet = new EngineFleet([1, 1], ['signal-catch']);
-  const texts = ['a', 'b', 'c', 'd', 'e', 'f'];
-  const keys = texts.map((businessId) => creating(fleet, { businessId })(0, { era: 0, claim: 'NONE' }));
+  const routingKeys = ['a', 'b', 'c', 'd', 'e', 'f'];
+  const keys = routingKeys.map((businessId) => creating(fleet, { businessId })(0, { era: 0, claim: 'NONE' }));
   fleet.change({ 0: 'active', 1: 'active' });
-  for (const businessId of texts) expect(finish(call(fleet.list, businessId, creating(fleet, { businessId })))).toBe('ALREADY_EXISTS');
+  for (const businessId of routingKeys)
+    expect(finish(call(fleet.list, businessId, creating(fleet, { businessId })))).toBe('ALREADY_EXISTS');
   const left = new MessagesLeft(fleet.engine(0));
   for (const created of keys) {
     if (created?.valueType !== 'PROCESS_INSTANCE_CREATION' || ownerOf(fleet.list, created.value.businessId) === 0) continue;
@@ -158,10 +159,10 @@ test('a business id from before the fleet counts, and its cluster settles althou
   expect(left.report(fleet.nowMs)).toMatchObject({ searchedEra: fleet.list.era, heldHashes: [] });
 });
 
-test('a partition names no texts while it holds too many of others, and all that are left when enough have ended', () => {
+test('a partition names no routing keys while it holds too many of others, and all that are left when enough have ended', () => {
   const fleet = new EngineFleet([1, 1], ['signal-catch']);
-  const texts = Array.from({ length: HELD_HASHES_MAX + 2 }, (_, index) => `@1:${index}`);
-  const keys = texts.map((businessId) => creating(fleet, { businessId })(0, { era: 0, claim: 'NONE' }));
+  const routingKeys = Array.from({ length: HELD_HASHES_MAX + 2 }, (_, index) => `@1:${index}`);
+  const keys = routingKeys.map((businessId) => creating(fleet, { businessId })(0, { era: 0, claim: 'NONE' }));
   fleet.change({ 0: 'active', 1: 'active' });
   const left = new MessagesLeft(fleet.engine(0));
   const lastOfReports = () => Array.from({ length: 45 }, () => left.report(fleet.nowMs)).at(-1);
@@ -169,10 +170,10 @@ test('a partition names no texts while it holds too many of others, and all that
   for (const created of keys.slice(0, 10))
     if (created?.valueType === 'PROCESS_INSTANCE_CREATION')
       fleet.submit(0, 'PROCESS_INSTANCE', 'CANCEL', {}, 1, created.value.processInstanceKey);
-  expect(new Set(lastOfReports()?.heldHashes)).toEqual(new Set(texts.slice(10).map(hashOf)));
+  expect(new Set(lastOfReports()?.heldHashes)).toEqual(new Set(routingKeys.slice(10).map(hashOf)));
 });
 
-test('a former owner that lacks the new list cannot say that it does not hold a text', () => {
+test('a former owner that lacks the new list cannot say that it does not hold a routing key', () => {
   const fleet = fleetOf(['signal-catch']);
   fleet.change({ 0: 'draining' }, [0]);
   expect(finish(call(fleet.list, '@0:x', creating(fleet, { businessId: '@0:x' })))).toBe('newEra');

@@ -1,13 +1,13 @@
 /**
- * Checks what a proxy claims about the text of a command, and decides where a message may start a process. See
- * `protocol/text-owner.ts`. A partition answers only calls of the era of its own list. So when a former owner has said that it
- * does not hold a text, no late call of an earlier era can make it hold that text.
+ * Checks what a proxy claims about the routing key of a command, and decides where a message may start a process. See
+ * `protocol/routing-key-owner.ts`. A partition answers only calls of the era of its own list. So when a former owner has said that it
+ * does not hold a routing key, no late call of an earlier era can make it hold that routing key.
  */
 import { type Claim, verdict } from '../../protocol/claim.ts';
 import { entryOf, type FleetEntry, type FleetList } from '../../protocol/fleet-list.ts';
 import { noCreates } from '../../protocol/fleet-refusals.ts';
 import type { Rejection } from '../../protocol/record.ts';
-import { claimedEra, formerOwnersOf, ownerOf, sharesTexts } from '../../protocol/text-owner.ts';
+import { claimedEra, formerOwnersOf, ownerOf, sharesRoutingKeys } from '../../protocol/routing-key-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import { clusterIdOf, refuseCreate } from './membership.ts';
@@ -30,10 +30,10 @@ export function isDraining(p: Processing): boolean {
   return ownEntry(p)?.state === 'draining';
 }
 
-/** The list, if this cluster shares texts with others. One that is new, is lost or was removed acts as if it were alone. */
+/** The list, if this cluster shares routing keys with others. One that is new, is lost or was removed acts as if it were alone. */
 export function sharedList(p: Processing): FleetList | undefined {
   const entry = ownEntry(p);
-  return entry !== undefined && sharesTexts(entry) ? p.state.fleet.list : undefined;
+  return entry !== undefined && sharesRoutingKeys(entry) ? p.state.fleet.list : undefined;
 }
 
 /** Refuses a claim of another era. */
@@ -93,10 +93,10 @@ export function startsHere(p: Processing, message: Message): boolean {
   return !isDraining(p) && !mayBeLockedElsewhere(p, message);
 }
 
-/** Whether this cluster is the present owner of a text, or is alone. */
-export function ownsText(p: Processing, text: string): boolean {
+/** Whether this cluster is the present owner of a routing key, or is alone. */
+export function ownsRoutingKey(p: Processing, routingKey: string): boolean {
   const list = sharedList(p);
-  return list === undefined || ownerOf(list, text) === clusterIdOf(p.config);
+  return list === undefined || ownerOf(list, routingKey) === clusterIdOf(p.config);
 }
 
 /** Whether a restore or a forced promotion may have brought back a second start lock, which a buffered message was not checked against. */

@@ -2,7 +2,7 @@
 import { entryOf, type FleetEntry } from '../../protocol/fleet-list.ts';
 import { clustersAway, wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
-import { formerOwnersOf, ownerOf, sharesTexts } from '../../protocol/text-owner.ts';
+import { formerOwnersOf, ownerOf, sharesRoutingKeys } from '../../protocol/routing-key-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import { isKept } from '../state/linked-clusters.ts';
@@ -52,8 +52,8 @@ function receiverEntry(p: Processing, delivery: Delivery): FleetEntry | undefine
   return list && entryOf(list, receiverOf(p, delivery));
 }
 
-/** The text by which a message finds its cluster. */
-function textOf({ correlationKey, messageId }: Delivery): string {
+/** The string by which a message finds its cluster. */
+function routingKeyOf({ correlationKey, messageId }: Delivery): string {
   return correlationKey || messageId;
 }
 
@@ -61,10 +61,10 @@ function textOf({ correlationKey, messageId }: Delivery): string {
 export function nextClusterOf(p: Processing, delivery: Delivery): number {
   const list = sharedList(p);
   if (list === undefined) return clusterIdOf(p.config);
-  const text = textOf(delivery);
+  const routingKey = routingKeyOf(delivery);
   const asked = delivery.era === list.era ? delivery.asked : [];
-  const former = text === '' ? undefined : formerOwnersOf(list, text).find((id) => !asked.includes(id));
-  return former ?? ownerOf(list, text);
+  const former = routingKey === '' ? undefined : formerOwnersOf(list, routingKey).find((id) => !asked.includes(id));
+  return former ?? ownerOf(list, routingKey);
 }
 
 /** Sends a message to the next cluster on its way to the owner. A free one tries each place once, and then waits for the owner. */
@@ -184,7 +184,7 @@ function sendDelivery(p: Processing, key: number): void {
 export function unpairDelivery(p: Processing, key: number, delivery: Delivery): void {
   if (delivery.kind === 'START' && delivery.isAsking) return stopAsking(p, key, delivery);
   const entry = receiverEntry(p, delivery);
-  const waits = delivery.kind !== 'MESSAGE' || (entry !== undefined && sharesTexts(entry) && pairingWith(p, entry.id) > 0);
+  const waits = delivery.kind !== 'MESSAGE' || (entry !== undefined && sharesRoutingKeys(entry) && pairingWith(p, entry.id) > 0);
   if (waits && mayPairAgain(p, receiverOf(p, delivery))) queueDelivery(p, delivery.partitionId, delivery, key);
   else abandonDelivery(p, key, delivery);
 }

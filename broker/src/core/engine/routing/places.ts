@@ -1,7 +1,7 @@
 /** The places of a correlation key, as processors ask for them. See `protocol/message-places.ts`. */
 import { entryOf } from '../../protocol/fleet-list.ts';
 import { takesMessages } from '../../protocol/message-places.ts';
-import { orderOf } from '../../protocol/text-owner.ts';
+import { orderOf } from '../../protocol/routing-key-owner.ts';
 import type { Processing } from '../processing/processing.ts';
 import { lacksSubscriptions } from './copy-progress.ts';
 import { clusterIdOf } from './membership.ts';

@@ -19,8 +19,8 @@ const WAIT_BACKOFF: Backoff = { firstMs: 50, maxMs: 1_000 };
 const WAITS_MAX = 34;
 
 /** Id of the partition that a correlation key or a request id belongs to. */
-export function partitionOf(p: Processing, text: string): number {
-  return partitionOfMessage(text, p.routing.partitionCount);
+export function partitionOf(p: Processing, routingKey: string): number {
+  return partitionOfMessage(routingKey, p.routing.partitionCount);
 }
 
 /** Whether this partition decides about a correlation key: it has all its messages and subscriptions. */

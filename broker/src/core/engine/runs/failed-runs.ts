@@ -3,7 +3,7 @@ import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { jobIdOf } from '../../protocol/job-id.ts';
 import { counterOfKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
-import { sharesTexts } from '../../protocol/text-owner.ts';
+import { sharesRoutingKeys } from '../../protocol/routing-key-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type FailedRun } from '../../protocol/values/failed-run.ts';
 import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
@@ -173,7 +173,7 @@ export function namedFailedRun({ state: { failedRuns } }: Processing, key: numbe
 
 /** Whether later runs of an id may have begun without this partition's knowledge. A change of a fleet gives ids away, and back again. */
 export function mayHaveRunsElsewhere(p: Processing, businessId: string): boolean {
-  return !decides(p, businessId) || (sharedList(p)?.clusters.filter(sharesTexts).length ?? 0) > 1;
+  return !decides(p, businessId) || (sharedList(p)?.clusters.filter(sharesRoutingKeys).length ?? 0) > 1;
 }
 
 /** Whether the holder of a failed run's id may be a later run, or an open one elsewhere. A debounce leaves the id with an earlier run. */

@@ -1,14 +1,14 @@
 /**
  * Gives an ENQUEUE with a lasting request id the answer of the first one. The answer is kept by the partition that decides about the
- * id, the sequence or else the request id, and follows that text when partitions are added or removed. The answer to a
+ * id, the sequence or else the request id, and follows that routing key when partitions are added or removed. The answer to a
  * forwarded command stays where it was given, and its referral lasts as long.
  */
 import { verdict } from '../../protocol/claim.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { messageHash } from '../../protocol/partition-of-message.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { hashed } from '../../protocol/routing-key-owner.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
-import { hashed } from '../../protocol/text-owner.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
 import { type FirstAnswer, firstAnswer } from '../../protocol/values/lasting-request.ts';
 import type { Processing, Processor, Processors } from '../processing/processing.ts';
@@ -32,22 +32,22 @@ export function enqueueOnce(p: Processing, command: Creation, enqueue: Processor
   const { lastingDigest: digest, inputDigest, tenantId, businessId, requestId } = command.value;
   const first = p.state.lastingRequests.find(digest);
   if (first !== undefined) return refuseOtherInput(first, inputDigest) ?? answerAgain(p, first);
-  const text = businessId || requestId;
+  const routingKey = businessId || requestId;
   // With a referral, the command goes on to be refused as held elsewhere.
   if (command.value.claim === 'IF_KNOWN' && p.state.lastingRequests.find(requestId) === undefined)
-    return redirectMessage(p, text) ?? refuseEra(p, command.value) ?? verdict('notHeld');
+    return redirectMessage(p, routingKey) ?? refuseEra(p, command.value) ?? verdict('notHeld');
   // Within a sequence, referrals know a request by its id.
   const value = { ...command.value, lastingDigest: '', inputDigest: '', requestId: businessId === '' ? '' : requestId };
   const refused =
-    (command.key < 0 ? redirectMessage(p, text) : undefined) ?? refuseWhenFull(p, tenantId) ?? enqueue(p, { ...command, value });
+    (command.key < 0 ? redirectMessage(p, routingKey) : undefined) ?? refuseWhenFull(p, tenantId) ?? enqueue(p, { ...command, value });
   if (refused === undefined)
-    remember(p, text, { digest, inputDigest, tenantId, ...answeredRun(p.lastAnswer as Creation, p.config.partition) });
+    remember(p, routingKey, { digest, inputDigest, tenantId, ...answeredRun(p.lastAnswer as Creation, p.config.partition) });
   return refused;
 }
 
-/** `text` routes the request. */
-export function remember(p: Processing, text: string, given: Partial<FirstAnswer>): void {
-  const answer = firstAnswer.complete({ ...given, atMs: p.nowMs, partitionHash: messageHash(text), routedBy: hashed(text) });
+/** `routingKey` is that of the request. */
+export function remember(p: Processing, routingKey: string, given: Partial<FirstAnswer>): void {
+  const answer = firstAnswer.complete({ ...given, atMs: p.nowMs, partitionHash: messageHash(routingKey), routedBy: hashed(routingKey) });
   p.emit('LASTING_REQUEST', 'REMEMBERED', p.nextKey(), { answer });
 }
 

@@ -53,7 +53,7 @@ export function changeHold(p: Processing, change: Hold): boolean {
   if (held === undefined || held.isLeaving) return false;
   const { runKey, latestKey, timeToLive } = change;
   if (held.runKey !== runKey) return true;
-  // It keeps its key, because the search for held texts looks at each key once.
+  // It keeps its key, because the search for held routing keys looks at each key once.
   if (timeToLive > 0 && precedes(latestKey, runKey)) writeHold(p, 'HELD', key, { ...held, runKey: latestKey, latestKey, requestId: '' });
   else if (timeToLive > 0) {
     const kept = idHold.copy(held);
@@ -82,7 +82,7 @@ function isHeldAlready(p: Processing, sent: Hold): boolean {
   return isHeldAlready(p, sent);
 }
 
-/** Sends a hold away from a cluster that drains, or no longer owns its text. */
+/** Sends a hold away from a cluster that drains, or no longer owns its routing key. */
 export function moveHold(p: Processing, key: number, hold: Hold): void {
   // One that is leaving without a delivery has come from another partition, which gets the acknowledgement.
   if (hold.isLeaving ? p.state.fleetDeliveries.pending.total === 0 : hold.deadline <= p.nowMs) writeHold(p, 'RELEASED', key, hold);

@@ -6,7 +6,7 @@ import { jobOptions } from '../../protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { type Hold, idHold } from '../../protocol/values/run-id.ts';
 import type { Processing } from '../processing/processing.ts';
-import { ownsText } from '../routing/claims.ts';
+import { ownsRoutingKey } from '../routing/claims.ts';
 import { decides } from '../routing/routing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { notesRequest, REQUEST_KEPT_MS } from '../state/requests.ts';
@@ -66,7 +66,7 @@ export function holdIdInSequence(p: Processing, created: Creation): void {
 function keepIdInSequence(p: Processing, creation: Creation, isFreed: boolean): void {
   const kept = holdOf(idInSequence(creation), isFreed ? 0 : creation.enqueued.keepIdMs);
   const isDecided = decides(p, creation.businessId);
-  if (isDecided && ownsText(p, creation.businessId)) return sendToHold(p, kept);
+  if (isDecided && ownsRoutingKey(p, creation.businessId)) return sendToHold(p, kept);
   changeHold(p, isDecided ? kept : { ...kept, timeToLive: Math.min(kept.timeToLive, REQUEST_KEPT_MS) });
   // A former owner is asked only while it has rows from before the change.
   sendToOwner(p, kept, false);

@@ -1,4 +1,6 @@
-/** What ENQUEUE does about an id within a sequence. It is held under the text of the sequence, so one partition decides about both. */
+/**
+ * What ENQUEUE does about an id within a sequence. It is held under the routing key of the sequence, so one partition decides about both.
+ */
 import { verdict } from '../../protocol/claim.ts';
 import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';

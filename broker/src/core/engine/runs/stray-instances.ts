@@ -4,7 +4,7 @@
  */
 import { partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { type Hold, idHold } from '../../protocol/values/run-id.ts';
-import { scheduleText } from '../../protocol/values/schedule.ts';
+import { scheduleRoutingKey } from '../../protocol/values/schedule.ts';
 import type { Processing } from '../processing/processing.ts';
 import { decides } from '../routing/routing.ts';
 import type { BusinessId, CreationRow } from '../state/creations.ts';
@@ -20,7 +20,7 @@ const SCOPE_PREFIX = 'millrace:instance:';
 /** Whether the business id of an instance keeps out a second one. Runs have holds of their own, and scheduled instances may overlap. */
 function isUnique(row: CreationRow | undefined): row is CreationRow {
   if (row === undefined || row.isCalled === true || row.value.businessId === '' || row.value.enqueued.idScope !== '') return false;
-  return !row.value.businessId.startsWith(scheduleText(''));
+  return !row.value.businessId.startsWith(scheduleRoutingKey(''));
 }
 
 function holdOf({ tenantId, bpmnProcessId, businessId }: BusinessId, runKey = -1n, timeToLive = 0): Hold {

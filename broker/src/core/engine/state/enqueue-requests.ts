@@ -67,7 +67,7 @@ function nameOf({ tenantId, requestId }: Value<'PROCESS_INSTANCE_CREATION'>): st
   return `${tenantId}\n${requestId}`;
 }
 
-/** It ends with the id of the run, so that a fleet takes that for a text which this cluster holds. */
+/** It ends with the id of the run, so that a fleet takes that for a routing key which this cluster holds. */
 function nameOfSend({ tenantId, requestId, bpmnProcessId, businessId, processInstanceKey }: Value<'RUN'>): string {
   return `${JSON.stringify([tenantId, requestId, businessId === '' ? processInstanceKey : bpmnProcessId])}\n${businessId || requestId}`;
 }

@@ -2,7 +2,7 @@
  * Tells readers which output is void. A part is what one try of a step has emitted, or the code between two entries of the journal.
  * It is discarded when that code runs again, and stays once a replay skips it. For appliers.
  */
-import { hashOf } from '../../protocol/text-owner.ts';
+import { hashOf } from '../../protocol/routing-key-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { RETRIED } from '../../protocol/values/journal.ts';
 import { discardOf, entryHash, OPEN, type OutputHead, type OutputItem, type OutputPart } from '../../protocol/values/run-output.ts';

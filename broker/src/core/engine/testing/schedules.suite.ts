@@ -4,13 +4,13 @@ import { verdictOf } from '../../protocol/claim.ts';
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import { clusterOfKey } from '../../protocol/key.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
-import { formerOwnersOf, ownerOf } from '../../protocol/text-owner.ts';
+import { formerOwnersOf, ownerOf } from '../../protocol/routing-key-owner.ts';
 import {
   type ScheduleAnswer,
   type ScheduleSettings,
   type ScheduleValue,
+  scheduleRoutingKey,
   scheduleSettings,
-  scheduleText,
 } from '../../protocol/values/schedule.ts';
 import { MovingFleet } from './moving-fleet.suite.ts';
 
@@ -36,13 +36,13 @@ export class SchedulingFleet extends MovingFleet {
   /** Gives a command as a proxy does. Returns the answer, or the type and the text of the rejection. */
   give(intent: CommandIntent<'SCHEDULE'>, members: Partial<ScheduleValue> = {}): ScheduleAnswer | string {
     const asked = { scheduleId: 's', ...members, era: this.list.era };
-    const text = scheduleText(asked.scheduleId);
+    const routingKey = scheduleRoutingKey(asked.scheduleId);
     let answer: AnyRecord | undefined;
-    for (const id of formerOwnersOf(this.list, text)) {
+    for (const id of formerOwnersOf(this.list, routingKey)) {
       const former = this.submit(id, 'SCHEDULE', intent, { ...asked, claim: 'IF_HELD' });
       if (verdictOf(former?.typedReason) !== 'notHeld') answer ??= former;
     }
-    answer ??= this.submit(ownerOf(this.list, text), 'SCHEDULE', intent, { ...asked, claim: 'AS_OWNER' });
+    answer ??= this.submit(ownerOf(this.list, routingKey), 'SCHEDULE', intent, { ...asked, claim: 'AS_OWNER' });
     if (answer?.recordType === 'EVENT' && answer.valueType === 'SCHEDULE') return answer.value.answer;
     return `${answer?.rejectionType}: ${answer?.rejectionReason}`;
   }

@@ -53,7 +53,7 @@ export const clusterList = shape({
   clusters: list(clusterEntry),
   /** All clusters have the feature level for `message-places.ts`. */
   hasPlaces: since(3, flag()),
-  /** The weights by which clusters own texts and are places. See `weighted-scores.ts`. Empty without places. */
+  /** The weights by which clusters own routing keys and are places. See `weighted-scores.ts`. Empty without places. */
   ownerWeights: since(3, list(int())),
   /** They become the `ownerWeights` when elements have subscribed by them, too. */
   nextWeights: since(3, list(int())),

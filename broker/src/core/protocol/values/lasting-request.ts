@@ -13,7 +13,7 @@ export const firstAnswer = shape({
   digest: text(),
   tenantId: text('<default>'),
   atMs: int(),
-  /** Of the text that routes the request: see `messageHash` and `HashedText`. */
+  /** Of the routing key of the request: see `messageHash` and `HashedRoutingKey`. */
   partitionHash: int(),
   routedBy: shape({ hash: int(), namedCluster: int(-1) }),
   runKey: remoteKey(),

@@ -52,7 +52,7 @@ export const linkedCluster = valueType({
  * keeps it until the receiver has it, and the receiver may send it on. `sourceKey` and `firstUnacknowledged`: see SIGNAL.
  * From level 3, a signal or a start with the `pairing` 0 is kept for the time when both clusters are members again.
  *
- * A message goes to the former owners of its text, and then to the owner. `asked`: the clusters that did not hold the text in
+ * A message goes to the former owners of its routing key, and then to the owner. `asked`: the clusters that did not hold the routing key in
  * `era`. `onlyProcessId`: a cluster has the message already, but may not start this process (HAND_OVER, HANDED_OVER).
  * The receiver waits until it has the `era`, the `routedCount` of partitions, and the `revision` of the definitions.
  *

@@ -1,6 +1,6 @@
 /** Records of what handlers emit, and of those who follow a run. `engine/runs/output/README.md` explains them. */
 import { definitionKey, type FieldValue, flag, int, key, list, longText, remoteKey, shape, since, text, word } from '../field.ts';
-import { hashOf } from '../text-owner.ts';
+import { hashOf } from '../routing-key-owner.ts';
 import { valueType } from '../value-type.ts';
 import { RUN_STATES } from './run.ts';
 import { scopes } from './schedule.ts';

@@ -28,7 +28,7 @@ export const MISSED_RULES = ['ONCE', 'SKIP', 'ALL'] as const;
 const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED', 'FAILED'] as const;
 
 /** The business id of the runs of a schedule. Its owner has the schedule. */
-export function scheduleText(scheduleId: string): string {
+export function scheduleRoutingKey(scheduleId: string): string {
   return `schedule:${scheduleId}`;
 }
 

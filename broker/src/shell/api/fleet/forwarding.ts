@@ -2,8 +2,8 @@
 
 import { CLAIMS } from '../../../core/protocol/claim.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { lacksWeights } from '../../../core/protocol/routing-key-owner.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { lacksWeights } from '../../../core/protocol/text-owner.ts';
 import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { BATCH_BYTES, forwardMethod } from '../../gateway/fleet/forward-method.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';

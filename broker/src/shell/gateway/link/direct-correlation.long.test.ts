@@ -8,7 +8,7 @@ import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import { until } from '../../../../../test/features/cluster/until.ts';
 import type { Broker } from '../../../app/broker.ts';
 import { clusterOfKey } from '../../../core/protocol/key.ts';
-import { orderOf } from '../../../core/protocol/text-owner.ts';
+import { orderOf } from '../../../core/protocol/routing-key-owner.ts';
 
 const PATIENT = { timeout: 60_000, interval: 100 };
 const message = { name: 'paid', correlationKey: 'k' };

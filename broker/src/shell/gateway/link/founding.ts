@@ -5,8 +5,8 @@
 import type { ClusterSpec } from '@millrace/proto/v1/fleet';
 import { CLUSTERS_MAX, entryOf, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { withEra } from '../../../core/protocol/routing-key-owner.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { withEra } from '../../../core/protocol/text-owner.ts';
 import { clusterEntry, clusterList, fleet } from '../../../core/protocol/values/fleet.ts';
 import type { Random } from '../../platform/random.ts';
 import type { Fleet, Inspection } from '../service/context/cluster-link.ts';

@@ -13,14 +13,14 @@ import { followsMoves } from '../service/routing/moved-keys.ts';
 import { changeEveryCluster } from './cluster-calls.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
 import { isPlainCreate } from './foreign/plain-create.ts';
-import { TextCall, type TextParts } from './routing-keys/keyed-call.ts';
+import { KeyedCall, type KeyedCallParts } from './routing-keys/keyed-call.ts';
 import { subjectOf } from './routing-keys/subject.ts';
 
 /** A proxy can learn of a new home before that cluster does. It then waits for up to 5 s, which is below the time-out of a command. */
 const HOME_PAUSE_MS = 200;
 const HOME_PAUSES_MAX = 25;
 
-interface ProxyContext extends ServiceContext, Pick<TextParts, 'searches'> {
+interface ProxyContext extends ServiceContext, Pick<KeyedCallParts, 'searches'> {
   readonly clusters: Clusters;
 }
 
@@ -50,7 +50,7 @@ export class ClusterSubmission<Request, Response> extends Submission<Request, Re
 
   protected toOwner(routingKey: string): void {
     const subject = subjectOf(this.rpc, this.request, routingKey);
-    new TextCall(this.context, this.rpc, this.request, subject, this).start((result, written) => this.end(result, written));
+    new KeyedCall(this.context, this.rpc, this.request, subject, this).start((result, written) => this.end(result, written));
   }
 
   protected toAny(): void {

@@ -15,10 +15,10 @@ import { Fleet } from '../../../../../test/features/cluster/fleet.ts';
 import { inProcess } from '../../../../../test/features/cluster/in-process.ts';
 import type { Broker } from '../../../app/broker.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
+import { ownerOf } from '../../../core/protocol/routing-key-owner.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { ownerOf } from '../../../core/protocol/text-owner.ts';
 import { clusterEntry, clusterList } from '../../../core/protocol/values/fleet.ts';
-import { scheduleText } from '../../../core/protocol/values/schedule.ts';
+import { scheduleRoutingKey } from '../../../core/protocol/values/schedule.ts';
 import { hashPassword } from '../../api/access/password.ts';
 import { operationOf } from '../../api/grpc/guarded-services.ts';
 import { brokerPages } from '../../api/management/management.ts';
@@ -61,7 +61,7 @@ const ABSENT_KEY = wireKey(partitionNumber(1, 1), 999_999);
 const ABSENT_DEFINITION = wireKey(partitionNumber(0, 1), 999_999);
 /** A cluster refuses the ids of schedules that belong to another one. */
 const OWNERS = clusterList.complete({ clusters: [0, 1].map((id) => clusterEntry.complete({ id, state: 'active' })) });
-const OWN_ID = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].find((id) => ownerOf(OWNERS, scheduleText(id)) === 1);
+const OWN_ID = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].find((id) => ownerOf(OWNERS, scheduleRoutingKey(id)) === 1);
 
 type Method = MethodDefinition<object, object>;
 const contracts = readdirSync(new URL('../../../../../proto/millrace/v1/', import.meta.url));

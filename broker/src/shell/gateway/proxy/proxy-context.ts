@@ -29,10 +29,10 @@ import { fleetWorkers } from './fleet-workers.ts';
 import { withForeignClusters } from './foreign/foreign-routing.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
 import { fleetQueries } from './queries/fleet-queries.ts';
-import type { TextParts } from './routing-keys/keyed-call.ts';
+import type { KeyedCallParts } from './routing-keys/keyed-call.ts';
 import type { Seed } from './seeds.ts';
 
-export interface ProxyContext extends ServiceContext, Pick<TextParts, 'searches'> {
+export interface ProxyContext extends ServiceContext, Pick<KeyedCallParts, 'searches'> {
   readonly clusters: FleetClusters;
   readonly cluster: FleetTopology;
 }

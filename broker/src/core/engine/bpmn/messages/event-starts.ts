@@ -4,7 +4,7 @@
  * only while its receiver certainly does not have it.
  */
 import { clustersAway } from '../../../protocol/key.ts';
-import { isOwnerOfTexts } from '../../../protocol/text-owner.ts';
+import { isOwnerOfRoutingKeys } from '../../../protocol/routing-key-owner.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { queueDelivery, signalPartitionOf } from '../../routing/fleet-deliveries.ts';
@@ -42,7 +42,9 @@ function startInFleet(p: Processing, start: Start): void {
 
 function drawCluster(p: Processing, asked: readonly number[]): number | undefined {
   const isUsable = (id: number): boolean => (id === clusterIdOf(p.config) ? refuseCreate(p) === undefined : pairingWith(p, id) > 0);
-  const usable = p.state.fleet.list?.clusters.filter((entry) => isOwnerOfTexts(entry) && !asked.includes(entry.id) && isUsable(entry.id));
+  const usable = p.state.fleet.list?.clusters.filter(
+    (entry) => isOwnerOfRoutingKeys(entry) && !asked.includes(entry.id) && isUsable(entry.id),
+  );
   const total = usable?.reduce((sum, { weight }) => sum + weight, 0) ?? 0;
   if (usable === undefined || total === 0) return usable?.[Math.floor(p.random() * usable.length)]?.id;
   let left = Math.floor(p.random() * total);

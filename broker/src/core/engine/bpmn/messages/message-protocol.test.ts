@@ -113,7 +113,7 @@ test('requests that were lost are repeated as soon as the other partition can be
   const cluster = new EngineCluster(2, () => delivery);
   cluster.deploy('message-catch');
   const [here, there] = [1, 2];
-  const key = ['a', 'b', 'c', 'd', 'e'].find((text) => partitionOfMessage(text, 2) === there) as string;
+  const key = ['a', 'b', 'c', 'd', 'e'].find((routingKey) => partitionOfMessage(routingKey, 2) === there) as string;
   create(cluster, here, key);
   const signal = valueTypes.SIGNAL.codec.complete({ signalName: 'alarm' });
   cluster.run(here, { valueType: 'SIGNAL', intent: 'BROADCAST', key: -1, value: signal });

@@ -9,7 +9,14 @@ import type { Value } from '../../../protocol/value-types.ts';
 import { refuseCorrelation } from '../../processing/answers.ts';
 import type { ElementContext } from '../../processing/element-context.ts';
 import { type Processing, partitionIdOf } from '../../processing/processing.ts';
-import { mayBeLockedElsewhere, mayBeLockedTwice, ownsText, processesStartedBy, sharedList, startsHere } from '../../routing/claims.ts';
+import {
+  mayBeLockedElsewhere,
+  mayBeLockedTwice,
+  ownsRoutingKey,
+  processesStartedBy,
+  sharedList,
+  startsHere,
+} from '../../routing/claims.ts';
 import { isEarly, waitsFor } from '../../routing/early-messages.ts';
 import { dispatchMessage } from '../../routing/fleet-deliveries.ts';
 import { clusterIdOf } from '../../routing/membership.ts';
@@ -185,7 +192,7 @@ export function sendRelease(p: Processing, key: number, lock: Value<'MESSAGE_STA
 
 /** Starts the next instance for a correlation key: the oldest buffered message starts the latest version of the process. */
 export function startNext(p: Processing, taker: MessageReceiver): void {
-  if (!ownsText(p, taker.correlationKey)) return handOverNext(p, taker);
+  if (!ownsRoutingKey(p, taker.correlationKey)) return handOverNext(p, taker);
   const next = nextStart(p, taker);
   if (next === undefined) return;
   if (mayBeLockedTwice(p, next.message)) handOverNext(p, taker);

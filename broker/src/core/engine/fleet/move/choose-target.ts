@@ -1,8 +1,8 @@
 /** Chooses the partition that an instance goes to. */
 import { entryOf, ownersOf } from '../../../protocol/fleet-list.ts';
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
-import { hashOf, ownerOf } from '../../../protocol/text-owner.ts';
-import { scheduleText } from '../../../protocol/values/schedule.ts';
+import { hashOf, ownerOf } from '../../../protocol/routing-key-owner.ts';
+import { scheduleRoutingKey } from '../../../protocol/values/schedule.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { sharedList } from '../../routing/claims.ts';
 import { clusterIdOf } from '../../routing/membership.ts';
@@ -17,7 +17,7 @@ type Root = Pick<
   ElementInstanceRow,
   'key' | 'bpmnProcessId' | 'tenantId' | 'correlationLock' | 'flowScopeKey' | 'parentProcessInstanceKey'
 > & {
-  readonly scheduleText?: string;
+  readonly scheduleRoutingKey?: string;
 };
 
 export function rootOfMove({ state }: Processing, key: number): Root | undefined {
@@ -25,18 +25,18 @@ export function rootOfMove({ state }: Processing, key: number): Root | undefined
   if (schedule === undefined) return state.elements.get(key);
   const { tenantId, scheduleId, settings } = schedule;
   const uncalled = { correlationLock: '', flowScopeKey: -1, parentProcessInstanceKey: -1 };
-  return { key, bpmnProcessId: settings.processId, tenantId, ...uncalled, scheduleText: scheduleText(scheduleId) };
+  return { key, bpmnProcessId: settings.processId, tenantId, ...uncalled, scheduleRoutingKey: scheduleRoutingKey(scheduleId) };
 }
 
-/** A business id or a start lock keeps out a second instance only where calls with that text go. */
+/** A business id or a start lock keeps out a second instance only where calls with that routing key go. */
 export function chooseTarget(p: Processing, root: Root, asked: Target): Target | Obstacle {
   const ownId = clusterIdOf(p.config);
   const list = sharedList(p);
-  const text = root.correlationLock || root.scheduleText || p.state.creations.get(root.key)?.value.businessId || '';
+  const routingKey = root.correlationLock || root.scheduleRoutingKey || p.state.creations.get(root.key)?.value.businessId || '';
   const holds = (owner: string): Obstacle =>
     obstacle(
       'HOLDS_ID',
-      `its ${root.correlationLock === '' ? 'business id' : 'start lock'} '${text}' belongs to ${owner}, and it can run nowhere else until that is drained or removed`,
+      `its ${root.correlationLock === '' ? 'business id' : 'start lock'} '${routingKey}' belongs to ${owner}, and it can run nowhere else until that is drained or removed`,
     );
   const others = (list === undefined ? [] : ownersOf(list)).filter((id) => id !== ownId && [-1, id].includes(asked.clusterId));
   let clusterId = asked.clusterId === ownId ? ownId : anyOf(others, `cluster ${root.key}`);
@@ -44,10 +44,10 @@ export function chooseTarget(p: Processing, root: Root, asked: Target): Target |
     const problem = asked.clusterId < 0 ? 'no other cluster is' : `cluster ${asked.clusterId} is not`;
     return obstacle('NO_TARGET', `${problem} an active Millrace cluster in a fleet with this one: see 'millrace clusters list'`);
   }
-  // A partition looks for the texts of other clusters once in an era, and again only after a change of the routing.
+  // A partition looks for the routing keys of other clusters once in an era, and again only after a change of the routing.
   const isRerouting = p.routing.previousCount !== p.routing.partitionCount;
-  if (list !== undefined && text !== '' && (clusterId !== ownId || (!isRerouting && ownerOf(list, text) !== ownId))) {
-    clusterId = ownerOf(list, text);
+  if (list !== undefined && routingKey !== '' && (clusterId !== ownId || (!isRerouting && ownerOf(list, routingKey) !== ownId))) {
+    clusterId = ownerOf(list, routingKey);
     if (!others.includes(clusterId)) return holds(`cluster ${clusterId}`);
   }
   const isOwn = clusterId === ownId;
@@ -58,7 +58,7 @@ export function chooseTarget(p: Processing, root: Root, asked: Target): Target |
   const partitionId = anyOf(ids, `${root.key} partition`);
   if (partitionId === undefined)
     return obstacle('NO_TARGET', `cluster ${clusterId} has the partitions 1 to ${count}: choose one on which the instance is not`);
-  const ownerId = text === '' ? partitionId : partitionOfMessage(text, count);
+  const ownerId = routingKey === '' ? partitionId : partitionOfMessage(routingKey, count);
   return ids.includes(ownerId) ? { clusterId, partitionId: ownerId } : holds(`partition ${ownerId}`);
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { between, extended, file, tag } from '../../../model/testing/bpmn-xml.ts';
 import { clusterOfKey, counterOfKey, partitionOfKey, wireKey } from '../../../protocol/key.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
-import { ownerOf } from '../../../protocol/text-owner.ts';
+import { ownerOf } from '../../../protocol/routing-key-owner.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import { instanceRows } from '../../../protocol/values/instance-rows.ts';
 import type { Move } from '../../state/moves.ts';
@@ -28,8 +28,8 @@ function activate(fleet: MovingFleet, clusterId: number, members: Partial<Value<
   return answer?.valueType === 'JOB_BATCH' ? answer.value.jobs : [];
 }
 
-function textOf(fleet: MovingFleet, clusterId: number): string {
-  return 'abcdefghijkl'.split('').find((text) => ownerOf(fleet.list, text) === clusterId) ?? '';
+function routingKeyOf(fleet: MovingFleet, clusterId: number): string {
+  return 'abcdefghijkl'.split('').find((routingKey) => ownerOf(fleet.list, routingKey) === clusterId) ?? '';
 }
 
 test('each list of a move belongs to a table', () => {
@@ -97,7 +97,7 @@ test('an instance that the target refuses runs again with its keys', () => {
 
 test('a business id leaves a draining cluster for its new owner, and is never free', () => {
   const fleet = new MovingFleet([2, 3, 3], [NEWS]);
-  const businessId = textOf(fleet, 0);
+  const businessId = routingKeyOf(fleet, 0);
   const key = fleet.create(NEWS, { businessId, requestId: 'first' });
   for (const clusterId of [0, 1, -1]) expectRefusal(fleet, key, { clusterId }, 'HOLDS_ID');
   fleet.change({ 0: 'draining' });
@@ -116,7 +116,7 @@ test('a business id leaves a draining cluster for its new owner, and is never fr
 
 test('the messages that wait for a start lock follow it, and start one instance after the other', () => {
   const fleet = new MovingFleet([2, 2], ['message-start']);
-  const message = { name: 'order', correlationKey: textOf(fleet, 0), timeToLive: 3_600_000 };
+  const message = { name: 'order', correlationKey: routingKeyOf(fleet, 0), timeToLive: 3_600_000 };
   for (let count = 0; count < 3; count++) fleet.submit(0, 'MESSAGE', 'PUBLISH', message);
   fleet.change({ 0: 'draining' });
   fleet.move(fleet.roots()[0] ?? -1n, {});

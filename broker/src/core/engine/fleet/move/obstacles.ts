@@ -4,7 +4,7 @@ import { entryOf, isLinked } from '../../../protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../../protocol/key.ts';
 import { QUEUE_PREFIX } from '../../../protocol/run-queue.ts';
 import type { InstanceRows } from '../../../protocol/values/instance-rows.ts';
-import { scheduleText } from '../../../protocol/values/schedule.ts';
+import { scheduleRoutingKey } from '../../../protocol/values/schedule.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { AwaitedResult } from '../../processing/step.ts';
 import { clusterIdOf, refuseCreate } from '../../routing/membership.ts';
@@ -117,7 +117,7 @@ export function needsOf(p: Processing, clusterId: number, { elements, jobs }: In
   };
 }
 
-/** Two partitions with the same text agree on the owners of texts, and on the clusters in which elements subscribe. */
+/** Two partitions with the same result agree on the owners of routing keys, and on the clusters in which elements subscribe. */
 export function membersOf(p: Processing): string {
   const { list } = p.state.fleet;
   return list === undefined ? '' : [list.era, ...list.clusters.filter(isLinked).map(({ id, joinedAt }) => `${id}@${joinedAt}`)].join(' ');
@@ -148,7 +148,7 @@ export function targetObstacle(p: Processing, move: Move): Obstacle | undefined 
   if (schedule !== undefined && p.state.schedules.frozen(nameOfSchedule(schedule)) !== undefined)
     return busy('a copy of its schedule is moving');
   const businessId =
-    schedule === undefined ? rows.creations.find(({ isCalled }) => !isCalled)?.value.businessId : scheduleText(schedule.scheduleId);
-  const text = rows.elements[0]?.correlationLock || businessId;
-  return text && !decides(p, text) ? busy('the number of partitions is changing') : undefined;
+    schedule === undefined ? rows.creations.find(({ isCalled }) => !isCalled)?.value.businessId : scheduleRoutingKey(schedule.scheduleId);
+  const routingKey = rows.elements[0]?.correlationLock || businessId;
+  return routingKey && !decides(p, routingKey) ? busy('the number of partitions is changing') : undefined;
 }

@@ -154,7 +154,7 @@ test.each(['active', 'removed'] as const)('no old address stays when the target 
 });
 
 test('an offer to a frozen instance does not hold up the messages that go to new partitions', () => {
-  const orderId = 'abcdefgh'.split('').find((text) => partitionOfMessage(text, 2) === 2) ?? '';
+  const orderId = 'abcdefgh'.split('').find((routingKey) => partitionOfMessage(routingKey, 2) === 2) ?? '';
   const fleet = new MovingFleet([1, 1], [NEWS]);
   const key = fleet.create(NEWS, { variables: JSON.stringify({ orderId }) });
   fleet.lose('IMPORT');

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { clusterOfKey, partitionOfKey } from '../../../protocol/key.ts';
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
-import { ownerOf } from '../../../protocol/text-owner.ts';
-import { scheduleSettings, scheduleText } from '../../../protocol/values/schedule.ts';
+import { ownerOf } from '../../../protocol/routing-key-owner.ts';
+import { scheduleRoutingKey, scheduleSettings } from '../../../protocol/values/schedule.ts';
 import { MessagesLeft } from '../../fleet/messages-left.ts';
 import { removalReport } from '../../fleet/removal-report.ts';
 import { randomNumbersOf } from '../../processing/random-numbers.ts';
@@ -16,7 +16,7 @@ const IDS = Array.from({ length: 12 }, (_, index) => `c${index}`);
 
 /** Returns the cluster that has the schedule, and the other one. */
 function sides(fleet: SchedulingFleet): readonly [number, number] {
-  const owner = ownerOf(fleet.list, scheduleText('s'));
+  const owner = ownerOf(fleet.list, scheduleRoutingKey('s'));
   return [owner, 1 - owner];
 }
 
@@ -26,7 +26,7 @@ test('after partitions were added, each schedule is at its new owner with its ru
   fleet.runTo(2);
   fleet.submit(0, 'PARTITION_ADDITION', 'ADD', { partitionCount: 3 });
   fleet.pass(40);
-  const owners = IDS.map((id) => partitionOfMessage(scheduleText(id), 3));
+  const owners = IDS.map((id) => partitionOfMessage(scheduleRoutingKey(id), 3));
   expect(new Set(owners).size).toBe(3);
   expect(IDS.map((id) => partitionOfKey(fleet.view(id).lastRun.instanceKey))).toEqual(owners);
   expect(IDS.map((id) => fleet.view(id).lastRun.instanceKey).sort()).toEqual(fleet.roots().sort());
@@ -46,7 +46,7 @@ test('a partition that is removed is not closed before its schedules have left',
   cluster.deliver();
   expect([sizes().includes(0), isAwaited()]).toEqual([false, true]);
   cluster.pass(70);
-  const owners = IDS.map((id) => partitionOfMessage(scheduleText(id), 2));
+  const owners = IDS.map((id) => partitionOfMessage(scheduleRoutingKey(id), 2));
   expect(sizes()).toEqual([1, 2, 3].map((id) => owners.filter((owner) => owner === id).length));
   expect(cluster.events('PROCESS_INSTANCE_CREATION', 'CREATED')).toHaveLength(IDS.length);
   cluster.nowMs += FORWARDING_MS;
@@ -155,6 +155,6 @@ test.each([1, 2, 3])('each time starts once while clusters drain and packets are
   const expected = Array.from({ length: 16 * ids.length }, (_, index) => 1 + Math.floor(index / ids.length));
   expect(fleet.started().sort((one, other) => one - other)).toEqual(expected);
   expect(fleet.events('INSTANCE_MOVE', 'MOVED').length).toBeGreaterThan(ids.length);
-  expect(fleet.clusters().sort()).toEqual(ids.map((id) => ownerOf(fleet.list, scheduleText(id))).sort());
+  expect(fleet.clusters().sort()).toEqual(ids.map((id) => ownerOf(fleet.list, scheduleRoutingKey(id))).sort());
   fleet.checkReplay();
 });

@@ -2,8 +2,8 @@
 import { entryOf, type FleetList } from '../../../protocol/fleet-list.ts';
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
 import type { AnyCommand } from '../../../protocol/record.ts';
-import { formerOwnersOf, ownerOf } from '../../../protocol/text-owner.ts';
-import { type ScheduleValue, scheduleText } from '../../../protocol/values/schedule.ts';
+import { formerOwnersOf, ownerOf } from '../../../protocol/routing-key-owner.ts';
+import { type ScheduleValue, scheduleRoutingKey } from '../../../protocol/values/schedule.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { clusterIdOf } from '../../routing/membership.ts';
 import { DueDates } from '../../state/due-dates.ts';
@@ -25,7 +25,7 @@ export function areSchedulesHeld({ state: { fleet, timeline }, config }: Place):
 
 /** The id of the cluster that a schedule belongs to. */
 export function clusterOfSchedule({ state: { fleet }, config }: Place, { scheduleId }: Named): number {
-  const owner = fleet.list === undefined ? -1 : ownerOf(fleet.list, scheduleText(scheduleId));
+  const owner = fleet.list === undefined ? -1 : ownerOf(fleet.list, scheduleRoutingKey(scheduleId));
   return owner < 0 ? clusterIdOf(config) : owner;
 }
 
@@ -33,7 +33,7 @@ export function isMisplaced(place: Place, value: Named): boolean {
   const { state, config } = place;
   if (clusterOfSchedule(place, value) !== clusterIdOf(config)) return true;
   return (
-    partitionOfMessage(scheduleText(value.scheduleId), state.routing.row?.partitionCount ?? config.firstPartitionCount) !==
+    partitionOfMessage(scheduleRoutingKey(value.scheduleId), state.routing.row?.partitionCount ?? config.firstPartitionCount) !==
     config.partitionId
   );
 }
@@ -42,7 +42,9 @@ export function isMisplaced(place: Place, value: Named): boolean {
 export function mayHaveCopy(place: Place, value: Named): boolean {
   const { list } = place.state.fleet;
   if (list === undefined) return false;
-  return clusterOfSchedule(place, value) !== clusterIdOf(place.config) || formerOwnersOf(list, scheduleText(value.scheduleId)).length > 0;
+  return (
+    clusterOfSchedule(place, value) !== clusterIdOf(place.config) || formerOwnersOf(list, scheduleRoutingKey(value.scheduleId)).length > 0
+  );
 }
 
 /** An index of due dates. It looks at all schedules only after a change of the routing or of the owners in the fleet. */

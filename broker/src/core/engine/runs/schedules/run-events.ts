@@ -2,12 +2,12 @@
 
 import { saysGivenBack } from '../../../protocol/legacy-texts.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
-import { scheduleName, scheduleText } from '../../../protocol/values/schedule.ts';
+import { scheduleName, scheduleRoutingKey } from '../../../protocol/values/schedule.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { BusinessId } from '../../state/creations.ts';
 import { ScheduleDraft } from './schedule-draft.ts';
 
-const TEXT_PREFIX = scheduleText('');
+const ROUTING_KEY_PREFIX = scheduleRoutingKey('');
 
 /** Must be called after each command with the index of its first record. */
 export function noteRunEvents(p: Processing, from: number): void {
@@ -47,8 +47,8 @@ function noteIncident(p: Processing, { intent, value }: RecordOf<'INCIDENT'>): v
 /** A schedule follows only its last run. An earlier one finds it by its business id. */
 function noteFailure(p: Processing, runKey: number, run: BusinessId | undefined): void {
   const { schedules } = p.state;
-  if (run?.businessId.startsWith(TEXT_PREFIX) !== true) return;
-  const draft = ScheduleDraft.of(p, schedules.keyOf(scheduleName(run.tenantId, run.businessId.slice(TEXT_PREFIX.length))));
+  if (run?.businessId.startsWith(ROUTING_KEY_PREFIX) !== true) return;
+  const draft = ScheduleDraft.of(p, schedules.keyOf(scheduleName(run.tenantId, run.businessId.slice(ROUTING_KEY_PREFIX.length))));
   if (draft?.value.settings.processId !== run.bpmnProcessId) return;
   draft.runFailed(runKey);
   draft.save();

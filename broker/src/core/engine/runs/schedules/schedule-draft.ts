@@ -2,7 +2,7 @@
 import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../../model/time/recurrence.ts';
 import { wireKey } from '../../../protocol/key.ts';
 import { isProblem } from '../../../protocol/problem.ts';
-import { hashOf } from '../../../protocol/text-owner.ts';
+import { hashOf } from '../../../protocol/routing-key-owner.ts';
 import { type ScheduleProgress, type ScheduleSettings, type ScheduleValue, scheduleProgress } from '../../../protocol/values/schedule.ts';
 import { instanceValue } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';

@@ -3,7 +3,7 @@ import { documentEntries, documentOf } from '../../../protocol/document.ts';
 import { isProblem } from '../../../protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../../protocol/record.ts';
-import { type ScheduleValue, scheduleText } from '../../../protocol/values/schedule.ts';
+import { type ScheduleValue, scheduleRoutingKey } from '../../../protocol/values/schedule.ts';
 import { noneStartOf, startProcess } from '../../bpmn/lifecycle/new-instance.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { setLocal } from '../../processing/variables.ts';
@@ -51,8 +51,12 @@ export function startRun(p: Processing, value: ScheduleValue, timeMs: number): n
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
   const variables = documentEntries(settings.variables).set('scheduledAt', `"${new Date(timeMs).toISOString()}"`);
   setLocal(p, instance, instance.processInstanceKey, documentOf(variables));
-  p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...instance, businessId: scheduleText(scheduleId), tags: settings.tags });
+  p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), {
+    ...instance,
+    businessId: scheduleRoutingKey(scheduleId),
+    tags: settings.tags,
+  });
   if (settings.jobType === '') startProcess(p, instance);
-  else startJob(p, instance, settings.jobOptions, { id: scheduleText(scheduleId) });
+  else startJob(p, instance, settings.jobOptions, { id: scheduleRoutingKey(scheduleId) });
   return instance.processInstanceKey;
 }

@@ -83,7 +83,7 @@ function sendToOwner<Request, Response>(
 ): Promise<Result<Response>> {
   const isCreate = creationOf(rpc.operation, request) !== undefined;
   const cannot =
-    owner.entry.state === 'active' ? rpc.textOf?.(request) && 'keeps no request ids or business ids' : `is ${owner.entry.state}`;
+    owner.entry.state === 'active' ? rpc.routingKeyOf?.(request) && 'keeps no request ids or business ids' : `is ${owner.entry.state}`;
   if (isCreate && cannot) {
     const cause = `the process definition key is of the foreign cluster ${owner.id}, which ${cannot}`;
     return Promise.resolve([

@@ -1,4 +1,4 @@
-/** Tests which clusters a call with a text reaches, with which claims, and what its caller is told. */
+/** Tests which clusters a call with a routing key reaches, with which claims, and what its caller is told. */
 import { CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/gateway';
 import { CorrelateMessageRequest } from '@millrace/proto/v1/commands';
 import { ClusterReport } from '@millrace/proto/v1/fleet';
@@ -6,8 +6,8 @@ import { EnqueueJobRequest } from '@millrace/proto/v1/jobs';
 import { expect, test } from 'vitest';
 import { type Verdict, verdict } from '../../../../core/protocol/claim.ts';
 import type { FleetEntry, FleetList } from '../../../../core/protocol/fleet-list.ts';
+import { orderOf } from '../../../../core/protocol/routing-key-owner.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { orderOf } from '../../../../core/protocol/text-owner.ts';
 import { clusterEntry, clusterList } from '../../../../core/protocol/values/fleet.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
 import { createSimPlatform } from '../../../platform/simulated/sim-platform.ts';
@@ -19,11 +19,11 @@ import type { CommandRpc } from '../../service/context/command-rpc.ts';
 import { enqueueItem } from '../../service/enqueue/enqueue-jobs.ts';
 import { type Refusal, refuse, rejected } from '../../service/requests/refusal.ts';
 import type { ProxiedCluster } from '../clusters.ts';
-import { TextCall } from './keyed-call.ts';
+import { KeyedCall } from './keyed-call.ts';
 import { subjectOf } from './subject.ts';
 
 /** Cluster 0 owns it while it is active, and then cluster 1. */
-const TEXT = '@0:k';
+const ROUTING_KEY = '@0:k';
 const DRAINED = [{ state: 'draining', formerSets: [0b11] }, {}] as const;
 const UNWRITTEN = { code: status.UNAVAILABLE, isUnwritten: true };
 
@@ -84,11 +84,11 @@ class Fleet {
     const scheduler = createSimScheduler(createSeededRandom(1));
     const { timers, random } = createSimPlatform(scheduler, createSeededRandom(2));
     const results: unknown[] = [];
-    new TextCall(
+    new KeyedCall(
       { clusters: this, timers, random, searches: this.searches },
       rpc,
       request,
-      subjectOf(rpc, request, rpc.textOf?.(request) ?? ''),
+      subjectOf(rpc, request, rpc.routingKeyOf?.(request) ?? ''),
       {},
     ).start((result) => results.push(result));
     await scheduler.runFor(5_000);
@@ -97,19 +97,19 @@ class Fleet {
   }
 
   create(): Promise<unknown> {
-    return this.run(createProcessInstance, CreateProcessInstanceRequest.fromPartial({ businessId: TEXT }));
+    return this.run(createProcessInstance, CreateProcessInstanceRequest.fromPartial({ businessId: ROUTING_KEY }));
   }
 
   publish(message: Partial<PublishMessageRequest> = {}): Promise<unknown> {
-    return this.run(publishMessage, PublishMessageRequest.fromPartial({ correlationKey: TEXT, ...message }));
+    return this.run(publishMessage, PublishMessageRequest.fromPartial({ correlationKey: ROUTING_KEY, ...message }));
   }
 
   enqueue(lastingRequest: boolean): Promise<unknown> {
-    return this.run(enqueueItem, EnqueueJobRequest.fromPartial({ id: TEXT, requestId: 'r', lastingRequest }));
+    return this.run(enqueueItem, EnqueueJobRequest.fromPartial({ id: ROUTING_KEY, requestId: 'r', lastingRequest }));
   }
 
   correlate(): Promise<unknown> {
-    return this.run(correlate, CorrelateMessageRequest.fromPartial({ correlationKey: TEXT }));
+    return this.run(correlate, CorrelateMessageRequest.fromPartial({ correlationKey: ROUTING_KEY }));
   }
 }
 
@@ -130,7 +130,7 @@ test('the cluster that knows a lasting request answers it, and the one that hold
   expect(fleet.calls).toEqual(['0 IF_KNOWN', '1 IF_KNOWN']);
 });
 
-test('a call does not overtake a lasting one with its text', async () => {
+test('a call does not overtake a lasting one with its routing key', async () => {
   const fleet = new Fleet(DRAINED);
   for (const id of [0, 1]) fleet.answers.set(`${id} IF_KNOWN`, saying('notHeld'));
   const order: string[] = [];
@@ -254,7 +254,7 @@ test('a correlation says NOT_FOUND only while all clusters answer', async () => 
 
 test('a message goes to the deputy of its key', async () => {
   const fleet = new Fleet([{}, { site: 'west' }, { site: 'west' }, { site: 'west' }]);
-  const [deputy = -1] = [1, 2, 3].sort(orderOf(TEXT, []));
+  const [deputy = -1] = [1, 2, 3].sort(orderOf(ROUTING_KEY, []));
   fleet.silent.add(0);
   expect(await fleet.publish()).toEqual({ id: deputy });
   fleet.silent.add(deputy);

@@ -1,5 +1,5 @@
 /**
- * Routes a message, or a command with a request id or a business id. The former owners of the text are asked first, and
+ * Routes a message, or a command with a request id or a business id. The former owners of the routing key are asked first, and
  * then its owner. See the README beside this file.
  */
 
@@ -7,8 +7,8 @@ import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/c
 import { type FleetList, ownersOf } from '../../../../core/protocol/fleet-list.ts';
 import { isPlace } from '../../../../core/protocol/message-places.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/routing-key-owner.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
 import { Backoff } from '../../../platform/backoff.ts';
 import type { Random } from '../../../platform/random.ts';
 import { sleep, type Timers } from '../../../platform/timers.ts';
@@ -24,11 +24,11 @@ import type { Subject } from './subject.ts';
 const REPEATS_MAX = 7;
 const PAUSES = { firstMs: 35, maxMs: 1_100 };
 
-export interface TextParts {
+export interface KeyedCallParts {
   readonly clusters: Pick<Clusters, 'list' | 'all' | 'ofId' | 'pick' | 'noneAvailable' | 'refresh'>;
   readonly timers: Timers;
   readonly random: Random;
-  /** By text, while calls search for their first answers. Later calls wait for these, so that none overtakes. */
+  /** By routing key, while calls search for their first answers. Later calls wait for these, so that none overtakes. */
   readonly searches: Map<string, Promise<unknown>>;
 }
 
@@ -41,15 +41,15 @@ interface Outcome<Response> {
   readonly isEarly?: boolean;
 }
 
-/** One command with a text on its way through the proxy. */
-export class TextCall<Request, Response> {
-  readonly #parts: TextParts;
+/** One command with a routing key on its way through the proxy. */
+export class KeyedCall<Request, Response> {
+  readonly #parts: KeyedCallParts;
   readonly #rpc: CommandRpc<Request, Response>;
   readonly #request: Request;
   readonly #subject: Subject;
   readonly #options: ForwardOptions;
 
-  constructor(parts: TextParts, rpc: CommandRpc<Request, Response>, request: Request, subject: Subject, options: ForwardOptions) {
+  constructor(parts: KeyedCallParts, rpc: CommandRpc<Request, Response>, request: Request, subject: Subject, options: ForwardOptions) {
     this.#parts = parts;
     this.#rpc = rpc;
     this.#request = request;
@@ -80,9 +80,9 @@ export class TextCall<Request, Response> {
 
   /** A message without an id prefers the owner of its correlation key, which keeps the order. Only the cluster knows whether it starts a process. */
   async #sendFree(list: FleetList, attempt: number): Promise<Outcome<Response>> {
-    const { text } = this.#subject;
-    const isSimple = text !== '' && formerOwnersOf(list, text).length === 0;
-    const isOwnerHung = isSimple && this.#parts.clusters.all.some(({ id, isHung }) => isHung === true && id === ownerOf(list, text));
+    const { routingKey } = this.#subject;
+    const isSimple = routingKey !== '' && formerOwnersOf(list, routingKey).length === 0;
+    const isOwnerHung = isSimple && this.#parts.clusters.all.some(({ id, isHung }) => isHung === true && id === ownerOf(list, routingKey));
     const first = isSimple && !isOwnerHung ? await this.#askOwner(list, 'AS_OWNER') : undefined;
     if (first !== undefined && (!isUntouched(first) || (first.isEarly === true && this.#awaitsOwner(list, attempt)))) return first;
     const places = this.#places(list);
@@ -106,21 +106,22 @@ export class TextCall<Request, Response> {
 
   /** The first attempt may have had old reports, and the last one is for the deputy. */
   #awaitsOwner(list: FleetList, attempt: number): boolean {
-    return attempt === 0 || (attempt < REPEATS_MAX && lacksBriefly(this.#parts.clusters, ownerOf(list, this.#subject.text)));
+    return attempt === 0 || (attempt < REPEATS_MAX && lacksBriefly(this.#parts.clusters, ownerOf(list, this.#subject.routingKey)));
   }
 
   /** The ids of the active clusters that may take the message; undefined if all may. A cluster checks that itself, too. */
   #places(list: FleetList): readonly number[] | undefined {
     const owners = ownersOf(list);
-    const places = list.clusters.filter((entry) => owners.includes(entry.id) && isPlace(list, entry, this.#subject.text));
+    const places = list.clusters.filter((entry) => owners.includes(entry.id) && isPlace(list, entry, this.#subject.routingKey));
     return places.length === owners.length ? undefined : places.map(({ id }) => id);
   }
 
   /** The active clusters that are up: first those that lack nothing and do not hang, and among them the owner. */
   *#candidates(list: FleetList): Generator<ProxiedCluster> {
     const { clusters } = this.#parts;
-    const { text } = this.#subject;
-    const owner = text === '' ? undefined : clusters.all.find(({ id, health }) => health === 'up' && id === ownerOf(list, text));
+    const { routingKey } = this.#subject;
+    const owner =
+      routingKey === '' ? undefined : clusters.all.find(({ id, health }) => health === 'up' && id === ownerOf(list, routingKey));
     const tried: ProxiedCluster[] = [];
     const lacking: ProxiedCluster[] = [];
     for (let cluster = owner ?? clusters.pick(); cluster !== undefined; cluster = clusters.pick(tried)) {
@@ -132,7 +133,7 @@ export class TextCall<Request, Response> {
   }
 
   async #sendBound(list: FleetList): Promise<Outcome<Response>> {
-    const formers = formerOwnersOf(list, this.#subject.text);
+    const formers = formerOwnersOf(list, this.#subject.routingKey);
     if (formers.length === 0) return await this.#askOwner(list, 'AS_OWNER');
     const known = decisiveOf(await this.#searchFirstAnswer(list, formers));
     if (known !== undefined) return known;
@@ -144,16 +145,17 @@ export class TextCall<Request, Response> {
   /** The cluster that holds the id now would take the repeat of a request that another one has answered for a new call. */
   async #searchFirstAnswer(list: FleetList, formers: readonly number[]): Promise<readonly Outcome<Response>[]> {
     const { searches } = this.#parts;
-    const { text, isLasting } = this.#subject;
-    const own = isLasting === true ? this.#askAll([...formers, ownerOf(list, text)], { era: claimedEra(list), claim: 'IF_KNOWN' }) : [];
-    const turn = Promise.allSettled([searches.get(text), own]).then(() => undefined);
-    searches.set(text, turn);
+    const { routingKey, isLasting } = this.#subject;
+    const own =
+      isLasting === true ? this.#askAll([...formers, ownerOf(list, routingKey)], { era: claimedEra(list), claim: 'IF_KNOWN' }) : [];
+    const turn = Promise.allSettled([searches.get(routingKey), own]).then(() => undefined);
+    searches.set(routingKey, turn);
     await turn;
-    if (searches.get(text) === turn) searches.delete(text);
+    if (searches.get(routingKey) === turn) searches.delete(routingKey);
     return await own;
   }
 
-  /** Resolves when all have answered, or one holds the text. */
+  /** Resolves when all have answered, or one holds the routing key. */
   #askAll(ids: readonly number[], claim: Claim): Promise<readonly Outcome<Response>[]> {
     return new Promise((resolve, reject) => {
       const outcomes: Outcome<Response>[] = [];
@@ -177,7 +179,7 @@ export class TextCall<Request, Response> {
 
   async #askOwner(list: FleetList, claim: Claim['claim']): Promise<Outcome<Response>> {
     const { clusters } = this.#parts;
-    const owner = clusters.ofId(ownerOf(list, this.#subject.text));
+    const owner = clusters.ofId(ownerOf(list, this.#subject.routingKey));
     if (isProblem<Refusal>(owner)) return early(owner.problem);
     if (owner.unavailable !== undefined) return { result: unknowable(`cluster ${owner.id} owns`, owner.id, owner.unavailable) };
     const lack = lackOf(clusters, owner, this.#subject);

@@ -1,4 +1,4 @@
-/** Judges from the reports of the clusters whether one knows enough to take a command with a text. */
+/** Judges from the reports of the clusters whether one knows enough to take a command with a routing key. */
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import type { Subject } from './subject.ts';
 

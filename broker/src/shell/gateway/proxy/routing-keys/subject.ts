@@ -2,7 +2,7 @@
 import type { PublishMessageRequest } from '@millrace/proto/gateway';
 import type * as v1 from '@millrace/proto/v1/commands';
 import type { EnqueueJobRequest } from '@millrace/proto/v1/jobs';
-import { textOfMessage } from '../../../../core/protocol/text-owner.ts';
+import { routingKeyOfMessage } from '../../../../core/protocol/routing-key-owner.ts';
 import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import type { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { correlate, publish } from '../../service/commands/message-commands.ts';
@@ -16,10 +16,10 @@ export interface Subject {
   /** `creation`: a create or a conditional evaluation. */
   readonly kind: 'creation' | 'message' | 'correlation';
   /** Empty only for a message without a correlation key and an id. */
-  readonly text: string;
+  readonly routingKey: string;
   /** A message without an id. Any cluster can take it, unless it starts a process. */
   readonly isFree: boolean;
-  /** The text is an id or a sequence, and the call has a lasting request id. Different clusters may hold the two. */
+  /** The routing key is an id or a sequence, and the call has a lasting request id. Different clusters may hold the two. */
   readonly isLasting?: boolean;
 }
 
@@ -33,9 +33,9 @@ export function subjectOf<Request, Response>(rpc: CommandRpc<Request, Response>,
   }
   if (known === correlate) {
     const correlation = request as v1.CorrelateMessageRequest;
-    return { kind: 'correlation', text: textOfMessage(correlation), isFree: correlation.requestId === '' };
+    return { kind: 'correlation', routingKey: routingKeyOfMessage(correlation), isFree: correlation.requestId === '' };
   }
-  return { kind: 'creation', text: routingKey, isFree: false, isLasting: runRequestIdOf(known, request).endsWith(LASTING_PART) };
+  return { kind: 'creation', routingKey, isFree: false, isLasting: runRequestIdOf(known, request).endsWith(LASTING_PART) };
 }
 
 function runRequestIdOf(rpc: object, request: unknown): string {
@@ -45,6 +45,6 @@ function runRequestIdOf(rpc: object, request: unknown): string {
 
 function messageSubject(message: Pick<PublishMessageRequest, 'correlationKey' | 'messageId'>, requestId: string): Subject {
   const { correlationKey, messageId } = message;
-  const text = textOfMessage({ correlationKey, messageId, requestId });
-  return { kind: 'message', text, isFree: messageId === '' && requestId === '' };
+  const ofMessage = routingKeyOfMessage({ correlationKey, messageId, requestId });
+  return { kind: 'message', routingKey: ofMessage, isFree: messageId === '' && requestId === '' };
 }

@@ -43,7 +43,7 @@ export const createInstance: Creation = {
   name: 'v1.CreateProcessInstance',
   operation: operations.createProcessInstance,
   codec: commandCodec(CreateProcessInstanceRequest, CreateProcessInstanceResponse, OF_DEFINITIONS),
-  textOf,
+  routingKeyOf,
   resultTimeoutOf: ({ awaitResult, requestTimeoutMs }) => (awaitResult ? requestTimeoutMs : undefined),
   prepare,
   respond: (record, partition, context, _request, position) => responseOf(record, partition, context, [positionToken(partition, position)]),
@@ -54,7 +54,7 @@ export const createItem: Creation = {
   name: 'CreateProcessInstances',
   operation: operations.createProcessInstances,
   codec: commandCodec(CreateProcessInstanceRequest, CreateProcessInstanceResponse, OF_DEFINITIONS),
-  textOf,
+  routingKeyOf,
   prepare: (request, context) =>
     request.awaitResult
       ? refuse(status.INVALID_ARGUMENT, 'an item of a batch cannot await its result; create that instance by itself')
@@ -63,7 +63,7 @@ export const createItem: Creation = {
 };
 
 /** Only one instance with a business id may run, and a repeated request must meet the first one. */
-function textOf({ instance, requestId }: CreateProcessInstanceRequest): string {
+function routingKeyOf({ instance, requestId }: CreateProcessInstanceRequest): string {
   return instance?.businessId || requestId;
 }
 

@@ -22,7 +22,7 @@ export const createProcessInstanceWithResult: CommandRpc<CreateProcessInstanceWi
     name: 'CreateProcessInstanceWithResult',
     operation: operations.createProcessInstanceWithResult,
     codec: commandCodec(CreateProcessInstanceWithResultRequest, CreateProcessInstanceWithResultResponse, OF_DEFINITIONS),
-    textOf: ({ request }) => request?.businessId ?? '',
+    routingKeyOf: ({ request }) => request?.businessId ?? '',
     resultTimeoutOf: ({ requestTimeout }) => requestTimeout,
     prepare(request, context) {
       // Without a request, Zeebe searches for the key 0 and does not find it.

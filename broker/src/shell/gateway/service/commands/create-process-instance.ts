@@ -14,7 +14,7 @@ export const createProcessInstance: CommandRpc<CreateProcessInstanceRequest, Cre
   name: 'CreateProcessInstance',
   operation: operations.createProcessInstance,
   codec: commandCodec(CreateProcessInstanceRequest, CreateProcessInstanceResponse, OF_DEFINITIONS),
-  textOf: ({ businessId }) => businessId ?? '',
+  routingKeyOf: ({ businessId }) => businessId ?? '',
   prepare(request, context) {
     const value = creationValue(request, context, 'CreateProcessInstance');
     if (isProblem(value)) return value;

@@ -89,7 +89,7 @@ export const evaluateConditionals: CommandRpc<EvaluateConditionalRequest, Evalua
   operation: operations.evaluateConditional,
   codec: commandCodec(EvaluateConditionalRequest, EvaluateConditionalResponse, OF_DEFINITIONS),
   // A repeated command must reach the partition of the first one.
-  textOf: ({ requestId }) => requestId,
+  routingKeyOf: ({ requestId }) => requestId,
   prepare({ evaluation, requestId }, context) {
     const refusal = requestIdRefusal(requestId);
     if (refusal !== undefined) return refusal;

@@ -24,7 +24,7 @@ export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> 
   name: 'v1.PublishMessage',
   operation: operations.publishMessage,
   codec: commandCodec(PublishMessageRequest, PublishMessageResponse),
-  textOf: ({ message }) => message?.correlationKey ?? '',
+  routingKeyOf: ({ message }) => message?.correlationKey ?? '',
   prepare({ message, requestId, bufferForOpen }, context) {
     const refusal = requestIdRefusal(requestId);
     if (refusal !== undefined) return refusal;
@@ -52,7 +52,7 @@ export const correlate: CommandRpc<CorrelateMessageRequest, CorrelateMessageResp
   name: 'v1.CorrelateMessage',
   operation: operations.correlateMessage,
   codec: commandCodec(CorrelateMessageRequest, CorrelateMessageResponse),
-  textOf: ({ correlationKey }) => correlationKey,
+  routingKeyOf: ({ correlationKey }) => correlationKey,
   prepare(request, context) {
     const refusal = requestIdRefusal(request.requestId);
     if (refusal !== undefined) return refusal;

@@ -14,7 +14,7 @@ export const publishMessage: CommandRpc<PublishMessageRequest, PublishMessageRes
   name: 'PublishMessage',
   operation: operations.publishMessage,
   codec: commandCodec(PublishMessageRequest, PublishMessageResponse),
-  textOf: ({ correlationKey }) => correlationKey,
+  routingKeyOf: ({ correlationKey }) => correlationKey,
   prepare(request, context) {
     const variables = checkedVariables(request.variables);
     if (isProblem(variables)) return variables;

@@ -89,7 +89,7 @@ export const runById: CommandRpc<RunCommand, RunAnswer> = {
   name: 'RunById',
   operation: operations.runById,
   codec,
-  textOf: ({ id }) => id,
+  routingKeyOf: ({ id }) => id,
 };
 
 export const journalByKey: CommandRpc<RunCommand, GetRunJournalResponse> = {

@@ -11,15 +11,23 @@ import type { GatewayContext } from './gateway-context.ts';
 
 type NotCarried = Exclude<FleetRouting, CarriedRouting>;
 
-type Keyed<Request> = { readonly keyOf: (request: Request) => bigint; readonly textOf?: undefined };
-type Unkeyed = { readonly keyOf?: undefined; readonly textOf?: undefined };
+type Keyed<Request> = { readonly keyOf: (request: Request) => bigint; readonly routingKeyOf?: undefined };
+type Unkeyed = { readonly keyOf?: undefined; readonly routingKeyOf?: undefined };
 
 /** An operation that a proxy carries, and what its routing reads from a request. */
 type Carried<Request> =
   | ({ readonly operation: Operation<'key', 'key'> } & Keyed<Request>)
-  | { readonly operation: Operation<'text', 'text'>; readonly keyOf?: undefined; readonly textOf: (request: Request) => string }
-  // A text that is not empty binds the command to the partition that owns the text.
-  | { readonly operation: Operation<'anywhere', 'anywhere'>; readonly keyOf?: undefined; readonly textOf?: (request: Request) => string }
+  | {
+      readonly operation: Operation<'routingKey', 'routingKey'>;
+      readonly keyOf?: undefined;
+      readonly routingKeyOf: (request: Request) => string;
+    }
+  // A routing key that is not empty binds the command to the partition that owns the routing key.
+  | {
+      readonly operation: Operation<'anywhere', 'anywhere'>;
+      readonly keyOf?: undefined;
+      readonly routingKeyOf?: (request: Request) => string;
+    }
   | ({ readonly operation: Operation<'home', 'home' | 'all'> } & Unkeyed);
 
 /** An operation whose commands are made in the cluster that runs them. */
@@ -27,7 +35,7 @@ type Local<Request> =
   | ({ readonly operation: Operation<'key', NotCarried> } & Keyed<Request>)
   | ({ readonly operation: Operation<'home', NotCarried> | Operation<'all'> } & Unkeyed);
 
-/** The compiler checks that the row, `keyOf`, `textOf` and `codec` fit. */
+/** The compiler checks that the row, `keyOf`, `routingKeyOf` and `codec` fit. */
 type Routed<Request, Response> =
   (Carried<Request> & { readonly codec: CommandCodec<Request, Response> }) | (Local<Request> & { readonly codec?: undefined });
 

@@ -6,8 +6,8 @@ import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/c
 import type { FleetList } from '../../../../core/protocol/fleet-list.ts';
 import { otherPlacesOf } from '../../../../core/protocol/message-places.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/routing-key-owner.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import type { WrittenCommand } from '../context/submit.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';

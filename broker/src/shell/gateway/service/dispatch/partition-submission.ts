@@ -58,7 +58,7 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
   }
 
   protected toOwner(routingKey: string): void {
-    this.#sendFirst(this.context.router.ofText(routingKey));
+    this.#sendFirst(this.context.router.ofRoutingKey(routingKey));
   }
 
   protected toAny(): void {

@@ -83,12 +83,12 @@ export abstract class Submission<Request, Response, Target, Context extends Serv
 
   /** `routing` is the column of the operation's row for this kind of target. */
   protected route(routing: Routing | FleetRouting): void {
-    const { keyOf, textOf } = this.rpc;
+    const { keyOf, routingKeyOf } = this.rpc;
     if (keyOf !== undefined) return this.toIssuer(keyOf(this.request));
     if (routing === 'home') return this.toHome();
     if (routing === 'all') return this.toAll();
-    const routingKey = textOf?.(this.request) ?? '';
-    if (routing === 'text' || routingKey !== '') this.toOwner(routingKey);
+    const routingKey = routingKeyOf?.(this.request) ?? '';
+    if (routing === 'routingKey' || routingKey !== '') this.toOwner(routingKey);
     else this.toAny();
   }
 

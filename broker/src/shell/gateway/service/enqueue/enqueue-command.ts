@@ -37,8 +37,8 @@ export function businessIdOf({ id, sequence }: EnqueueJobRequest): string {
   return sequence === undefined ? id : SEQUENCE_PREFIX + sequence;
 }
 
-/** The text that chooses the partition and the cluster. */
-export function textOf(request: EnqueueJobRequest): string {
+/** The string that chooses the partition and the cluster. */
+export function routingKeyOf(request: EnqueueJobRequest): string {
   return businessIdOf(request) || request.requestId;
 }
 

@@ -20,7 +20,7 @@ import { commandCodec } from '../requests/command-codec.ts';
 import { positionToken } from '../requests/position-token.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { itemDetails } from '../requests/status-details.ts';
-import { enqueueCommand, responseOf, textOf, withLatestWinning } from './enqueue-command.ts';
+import { enqueueCommand, responseOf, routingKeyOf, withLatestWinning } from './enqueue-command.ts';
 import { byKey, isHeldElsewhere, submitJob } from './forward-job.ts';
 
 type Enqueue = CommandRpc<EnqueueJobRequest, EnqueueJobResponse>;
@@ -39,7 +39,7 @@ export const enqueueOne: Enqueue = {
   name: 'EnqueueJob',
   operation: operations.enqueueJob,
   codec,
-  textOf,
+  routingKeyOf,
   allowanceOf,
   prepare: (request, context) => enqueueCommand(request, context),
   respond: (record, partition, _context, _request, position) => responseOf(record, partition, [positionToken(partition, position)]),
@@ -50,7 +50,7 @@ export const enqueueItem: Enqueue = {
   name: 'EnqueueJobs',
   operation: operations.enqueueJobs,
   codec,
-  textOf,
+  routingKeyOf,
   allowanceOf,
   prepare: (request, context) => enqueueCommand(request, context),
   respond: (record, partition) => responseOf(record, partition, []),
@@ -121,7 +121,7 @@ async function withHolders(
     return !isProblem(result);
   };
   for (const [index, item] of items.entries())
-    if (isHeldElsewhere(results[index])) sequences.set(textOf(item), forward(item, index, sequences.get(textOf(item))));
+    if (isHeldElsewhere(results[index])) sequences.set(routingKeyOf(item), forward(item, index, sequences.get(routingKeyOf(item))));
   await Promise.all(sequences.values());
   return { results, positions: latestOf(positions) };
 }

@@ -19,9 +19,9 @@ export type Requirement = Permission | 'anyRule' | 'identify' | 'open';
 export type Routing =
   /** At the partition that issued the key in the request. */
   | 'key'
-  /** At the partition that owns a text in the request: a correlation key. */
-  | 'text'
-  /** At any partition, with fail-over. A business id or request id binds it to the owner of that text. */
+  /** At the partition that owns a routing key in the request: a correlation key. */
+  | 'routingKey'
+  /** At any partition, with fail-over. A business id or request id binds it to the owner of that routing key. */
   | 'anywhere'
   /** At the deployment partition. */
   | 'home'
@@ -42,8 +42,8 @@ export type FleetRouting =
   /** It does not offer the operation, because no client asks for it. */
   | 'none';
 
-/** A proxy carries the request to the cluster of the key, the owner of the text, any cluster, the home, or all clusters of ours. */
-export type CarriedRouting = 'key' | 'text' | 'anywhere' | 'home' | 'all';
+/** A proxy carries the request to the cluster of the key, the owner of the routing key, any cluster, the home, or all clusters of ours. */
+export type CarriedRouting = 'key' | 'routingKey' | 'anywhere' | 'home' | 'all';
 
 /** A `Merge` of any response. */
 type AnyMerge = (parts: readonly never[], coverage: Coverage) => unknown;
@@ -136,10 +136,10 @@ const rows = {
   followRun: QUERY,
   watchRuns: QUERY,
   sendByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
-  sendById: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  sendById: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
   journalByKey: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
-  runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  runById: { permission: ['read', 'operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
   restartByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   failedRunsAt: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   outputByKey: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
@@ -149,17 +149,17 @@ const rows = {
 
   // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.
   setSchedule: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
-  getSchedule: { permission: ['read'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  getSchedule: { permission: ['read'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
   listSchedules: { ...QUERY, fleet: 'all', merge: mergePages, isPartial: true },
-  pauseSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client', endsWork: true },
-  resumeSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
-  runSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
-  backfillSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
-  removeSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client', endsWork: true },
+  pauseSchedule: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client', endsWork: true },
+  resumeSchedule: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
+  runSchedule: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
+  backfillSchedule: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
+  removeSchedule: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client', endsWork: true },
 
   // Messages, signals and evaluations
-  publishMessage: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
-  correlateMessage: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  publishMessage: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
+  correlateMessage: { permission: ['operate'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
   broadcastSignal: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   evaluateConditional: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   evaluateDecision: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },

@@ -70,8 +70,8 @@ export class Router {
    * Returns the partition that is asked first about a correlation key, a business id or a request id. Its answer may name
    * another one; see `redirects.ts`.
    */
-  ofText(text: string): Partition | Refusal {
-    return this.ofId(partitionOfMessage(text, this.partitions.routedCount || this.#firstCount));
+  ofRoutingKey(routingKey: string): Partition | Refusal {
+    return this.ofId(partitionOfMessage(routingKey, this.partitions.routedCount || this.#firstCount));
   }
 
   /** Returns a partition by its id. */

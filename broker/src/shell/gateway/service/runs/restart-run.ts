@@ -12,7 +12,7 @@ import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
 import type { RunView } from '../../../../core/protocol/values/run.ts';
 import { isDiscard, type OutputItem, outputItem, PARTS_LEVEL } from '../../../../core/protocol/values/run-output.ts';
-import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
+import { scheduleRoutingKey } from '../../../../core/protocol/values/schedule.ts';
 import { RunCommand, RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
@@ -23,7 +23,7 @@ import { idInSequenceOf } from '../commands/run-messages.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import { type Requester, submitCommand } from '../context/submit.ts';
-import { enqueueCommand, responseOf, textOf } from '../enqueue/enqueue-command.ts';
+import { enqueueCommand, responseOf, routingKeyOf } from '../enqueue/enqueue-command.ts';
 import { byKey, submitJob } from '../enqueue/forward-job.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec } from '../requests/command-codec.ts';
@@ -52,7 +52,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   name: 'RestartRun',
   operation: operations.restartRun,
   codec: commandCodec(RunToRestart, EnqueueJobResponse),
-  textOf: ({ job = NO_JOB }) => textOf(job),
+  routingKeyOf: ({ job = NO_JOB }) => routingKeyOf(job),
   allowanceOf: () => 'continues',
   prepare({ job = NO_JOB, journal, checkpoint, jobId, formerKey = -1n, output }, context) {
     const command = enqueueCommand(job, context, checkedVariables);
@@ -306,13 +306,13 @@ function lossOf({ input, checkpoint, resultKey }: RunVariables, { jobKey }: Item
 
 /** The runs of a schedule share an id, but each is work of its own. As a sequence, their retries neither refuse nor overlap each other. */
 export function namesOfRetry(businessId: string, input: string): ReturnType<typeof namesOfRun> {
-  const isOfSchedule = businessId.startsWith(scheduleText('')) && documentEntries(input).has('scheduledAt');
+  const isOfSchedule = businessId.startsWith(scheduleRoutingKey('')) && documentEntries(input).has('scheduledAt');
   return isOfSchedule ? { id: '', sequence: businessId.slice(0, SEQUENCE_LENGTH_MAX).toWellFormed() } : namesOfRun(businessId);
 }
 
 /** Whether a schedule has started the run. Its input is read only if its id leaves that open. */
 export async function isScheduled(run: Item<'runs'>, history: RunHistory): Promise<boolean | Refusal> {
-  if (run.businessId?.startsWith(scheduleText('')) !== true) return false;
+  if (run.businessId?.startsWith(scheduleRoutingKey('')) !== true) return false;
   const data = await history.dataOf(run);
   return isProblem(data) ? data : namesOfRetry(run.businessId, data.input).id === '';
 }

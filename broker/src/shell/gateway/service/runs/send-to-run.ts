@@ -99,7 +99,7 @@ export const sendById: CommandRpc<Sending, SendToRunResponse> = {
   name: 'SendById',
   operation: operations.sendById,
   codec,
-  textOf: ({ ref = NO_REF }) => ref.id,
+  routingKeyOf: ({ ref = NO_REF }) => ref.id,
 };
 
 export async function sendToRun(given: SendToRunRequest, context: ServiceContext, requester: Requester): Promise<Result> {

@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { schedule, scheduleText } from '../../../../core/protocol/values/schedule.ts';
+import { schedule, scheduleRoutingKey } from '../../../../core/protocol/values/schedule.ts';
 import { withJobDefinition } from '../commands/job-definitions.ts';
 import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
 import type { GatewayContext, ServiceContext } from '../context/gateway-context.ts';
@@ -33,7 +33,7 @@ function steps<Request extends Named, Response>(
 ) {
   return {
     name: `v1.${method}`,
-    textOf: ({ id }: Request): string => scheduleText(id),
+    routingKeyOf: ({ id }: Request): string => scheduleRoutingKey(id),
     prepare(request: Request, context: GatewayContext): AnyCommand | Refusal {
       const { id: scheduleId } = request;
       if (scheduleId.length === 0 || scheduleId.length > ID_LENGTH_MAX || /[\p{Cc}\p{Surrogate}]/u.test(scheduleId))

@@ -1,12 +1,12 @@
 /** A state whose single rows are paged out answers like one that has them in memory. */
 import { expect, test, vi } from 'vitest';
 import { runningAmong, withinLimits } from '../../../../core/engine/fleet/business-ids.ts';
-import { searchTextsOfOthers } from '../../../../core/engine/fleet/foreign-routing-keys.ts';
+import { searchRoutingKeysOfOthers } from '../../../../core/engine/fleet/foreign-routing-keys.ts';
 import { unconfirmedPartitions } from '../../../../core/engine/routing/subscription-copies.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { TextHolders } from '../../../../core/protocol/text-owner.ts';
+import type { RoutingKeyHolders } from '../../../../core/protocol/routing-key-owner.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { MemoryStore } from '../../store/memory-store.ts';
 import { engineConfigOf } from './log-and-state.ts';
@@ -50,9 +50,9 @@ test.each<[string, (state: State) => () => readonly unknown[] | undefined]>([
   ['keys of a piece', (state) => () => state.messages.table.countersOf(0)],
   ['open items', (state) => () => state.batchOperations.openItems(7, 220).map(({ place }) => place)],
   [
-    'held texts',
+    'held routing keys',
     (state) => {
-      const search = searchTextsOfOthers(state, { clusters: [] } as unknown as TextHolders, 1);
+      const search = searchRoutingKeysOfOthers(state, { clusters: [] } as unknown as RoutingKeyHolders, 1);
       return () => search.advance();
     },
   ],

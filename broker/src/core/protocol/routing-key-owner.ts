@@ -1,63 +1,71 @@
 /**
- * Which cluster of a fleet a text belongs to: a request id, a business id, or the correlation key of a message. At most
- * one cluster holds a text. Only its owner begins to hold it, and only after all former owners have said that they do
+ * Which cluster of a fleet a routing key belongs to: a request id, a business id, or the correlation key of a message. At most
+ * one cluster holds a routing key. Only its owner begins to hold it, and only after all former owners have said that they do
  * not. The hash must never change, or clusters with different builds disagree.
  */
 import { areSameWeights, compareScores, type Weights, weightOf } from './weighted-scores.ts';
 
-/** What the owner of a text depends on, of a cluster in the list. */
-export interface TextHolder {
+/** What the owner of a routing key depends on, of a cluster in the list. */
+export interface RoutingKeyHolder {
   readonly id: number;
   readonly state: string;
   readonly isForeign: boolean;
   /**
-   * Earlier sets of owners, each with one bit for each cluster id. The cluster may still hold the texts that it owned in
+   * Earlier sets of owners, each with one bit for each cluster id. The cluster may still hold the routing keys that it owned in
    * one of them. {@link BEFORE_THE_FLEET} stands for the time when it was alone.
    */
   readonly formerSets: readonly number[];
   /** The weights that each of those sets had. The ones beyond its end were equal. */
   readonly formerWeights: readonly Weights[];
-  /** It may also hold the texts with these results of {@link hashOf}. They replace the former sets once it has looked at all its texts. */
+  /**
+   * It may also hold the routing keys with these results of {@link hashOf}. They replace the former sets once it has looked at all its
+   * routing keys.
+   */
   readonly heldHashes: readonly number[];
 }
 
-/** What the owner of a text depends on, of the list. The era rises with each change of the set of owners or of their weights. */
-export interface TextHolders {
+/** What the owner of a routing key depends on, of the list. The era rises with each change of the set of owners or of their weights. */
+export interface RoutingKeyHolders {
   readonly era: number;
   readonly ownerWeights: Weights;
-  readonly clusters: readonly TextHolder[];
+  readonly clusters: readonly RoutingKeyHolder[];
 }
 
 const BEFORE_THE_FLEET = 0;
-/** With more former sets than this, a cluster is asked about every text. */
+/** With more former sets than this, a cluster is asked about every routing key. */
 const FORMER_SETS_MAX = 8;
-/** A cluster that holds more texts of others keeps its former sets, because each copy of the list carries the hashes. */
+/** A cluster that holds more routing keys of others keeps its former sets, because each copy of the list carries the hashes. */
 export const HELD_HASHES_MAX = 2_000;
 /** Far above every era, and below the limit of the contract. */
 const WEIGHTED_ERAS = 2 ** 30;
 const NAMED_CLUSTER = /^@(\d|1[0-5]):/;
 
-/** All of a text that decides about its owner. */
-export interface HashedText {
+/** All of a routing key that decides about its owner. */
+export interface HashedRoutingKey {
   readonly hash: number;
   /** -1: it names none. */
   readonly namedCluster: number;
 }
 
-export function hashed(text: string | HashedText): HashedText {
-  return typeof text === 'string' ? { hash: hashOf(text), namedCluster: Number(NAMED_CLUSTER.exec(text)?.[1] ?? -1) } : text;
+export function hashed(routingKey: string | HashedRoutingKey): HashedRoutingKey {
+  return typeof routingKey === 'string'
+    ? { hash: hashOf(routingKey), namedCluster: Number(NAMED_CLUSTER.exec(routingKey)?.[1] ?? -1) }
+    : routingKey;
 }
 
-/** The id of the cluster that owns a text; -1 if no cluster is active. A text such as `@3:a7f2` belongs to cluster 3 while that is active. */
-export function ownerOf(list: TextHolders, text: string | HashedText): number {
-  return ownerIn(ownerSet(list), list.ownerWeights, text);
+/**
+ * The id of the cluster that owns a routing key; -1 if no cluster is active. A routing key such as `@3:a7f2` belongs to cluster 3 while
+ * that is active.
+ */
+export function ownerOf(list: RoutingKeyHolders, routingKey: string | HashedRoutingKey): number {
+  return ownerIn(ownerSet(list), list.ownerWeights, routingKey);
 }
 
 /**
  * The era that a proxy names in a claim. One of an earlier release gets the list without its weights, and would ask the wrong
  * clusters. It names the plain era, so they refuse it.
  */
-export function claimedEra({ era, ownerWeights, clusters }: TextHolders): number {
+export function claimedEra({ era, ownerWeights, clusters }: RoutingKeyHolders): number {
   return ownerWeights.length > 0 || clusters.some(({ formerWeights }) => formerWeights.length > 0) ? era + WEIGHTED_ERAS : era;
 }
 
@@ -66,16 +74,16 @@ export function lacksWeights(claimed: number, ofPartition: number | undefined): 
   return claimed + WEIGHTED_ERAS === ofPartition;
 }
 
-/** The ids of the other clusters that may hold a text, ascending. A lost cluster holds nothing. */
-export function formerOwnersOf(list: TextHolders, text: string): readonly number[] {
-  const formers = list.clusters.filter((cluster) => mayHold(cluster, text));
+/** The ids of the other clusters that may hold a routing key, ascending. A lost cluster holds nothing. */
+export function formerOwnersOf(list: RoutingKeyHolders, routingKey: string): readonly number[] {
+  const formers = list.clusters.filter((cluster) => mayHold(cluster, routingKey));
   if (formers.length === 0) return [];
-  const owner = ownerOf(list, text);
+  const owner = ownerOf(list, routingKey);
   return formers.map(({ id }) => id).filter((id) => id !== owner);
 }
 
-/** The text by which a message finds its cluster. Empty: any cluster can have it. */
-export function textOfMessage(message: {
+/** The string by which a message finds its cluster. Empty: any cluster can have it. */
+export function routingKeyOfMessage(message: {
   readonly correlationKey: string;
   readonly messageId?: string;
   readonly requestId: string;
@@ -84,7 +92,7 @@ export function textOfMessage(message: {
 }
 
 /** Returns the list `after` a change with its era and former sets. `before`: undefined when the fleet is founded. */
-export function withEra<L extends TextHolders>(before: TextHolders | undefined, after: L): L {
+export function withEra<L extends RoutingKeyHolders>(before: RoutingKeyHolders | undefined, after: L): L {
   const ownersBefore = before === undefined ? 0 : ownerSet(before);
   const isNewEra = before !== undefined && (ownersBefore !== ownerSet(after) || !areSameWeights(before.ownerWeights, after.ownerWeights));
   const clusters = after.clusters.map((cluster) => {
@@ -97,53 +105,56 @@ export function withEra<L extends TextHolders>(before: TextHolders | undefined, 
   return { ...after, era: isNewEra ? Math.max(after.era, before.era + 1) : after.era, clusters };
 }
 
-type FormerSets = Pick<TextHolder, 'formerSets' | 'formerWeights'>;
+type FormerSets = Pick<RoutingKeyHolder, 'formerSets' | 'formerWeights'>;
 
-function withFormerSet({ id, formerSets, formerWeights }: TextHolder, set: number, weights: Weights): FormerSets {
+function withFormerSet({ id, formerSets, formerWeights }: RoutingKeyHolder, set: number, weights: Weights): FormerSets {
   const known = formerSets.map((_, index) => formerWeights[index] ?? []);
   if (known.some((one, index) => formerSets[index] === set && areSameWeights(one, weights))) return { formerSets, formerWeights };
   if (formerSets.length >= FORMER_SETS_MAX) return formerOwnerOfAll(id);
   return { formerSets: [...formerSets, set], formerWeights: weights.length === 0 ? formerWeights : [...known, weights] };
 }
 
-/** For a cluster that is asked about every text. */
+/** For a cluster that is asked about every routing key. */
 export function formerOwnerOfAll(clusterId: number): FormerSets {
   return { formerSets: [1 << clusterId], formerWeights: [] };
 }
 
-/** Returns the list after all partitions of a cluster have found that, in `era`, they hold no texts of others but those with these hashes. */
-export function settled<L extends TextHolders>(list: L, clusterId: number, era: number, heldHashes: readonly number[] = []): L {
+/**
+ * Returns the list after all partitions of a cluster have found that, in `era`, they hold no routing keys of others but those with these
+ * hashes.
+ */
+export function settled<L extends RoutingKeyHolders>(list: L, clusterId: number, era: number, heldHashes: readonly number[] = []): L {
   if (era !== list.era) return list;
   const clusters = list.clusters.map((one) => (one.id === clusterId ? { ...one, formerSets: [], formerWeights: [], heldHashes } : one));
   return { ...list, clusters };
 }
 
 /**
- * Whether the texts of a cluster count. One that joins again after a restore or a forced promotion still holds those that it owned.
+ * Whether the routing keys of a cluster count. One that joins again after a restore or a forced promotion still holds those that it owned.
  * One that is new or was declared lost counts when it is active, so that no call waits for a cluster that may never join.
  */
-export function sharesTexts({ state, formerSets, heldHashes }: TextHolder): boolean {
+export function sharesRoutingKeys({ state, formerSets, heldHashes }: RoutingKeyHolder): boolean {
   if (state !== 'joining') return state === 'active' || state === 'draining';
   return heldHashes.length > 0 || formerSets.some((set) => set !== BEFORE_THE_FLEET);
 }
 
-function mayHold(cluster: TextHolder, text: string): boolean {
+function mayHold(cluster: RoutingKeyHolder, routingKey: string): boolean {
   const { id, formerSets, formerWeights, heldHashes } = cluster;
-  if (!sharesTexts(cluster)) return false;
-  if (heldHashes.length > 0 && heldHashes.includes(hashOf(text))) return true;
+  if (!sharesRoutingKeys(cluster)) return false;
+  if (heldHashes.length > 0 && heldHashes.includes(hashOf(routingKey))) return true;
   return formerSets.some((set, index) =>
-    set === BEFORE_THE_FLEET ? !NAMED_CLUSTER.test(text) : ownerIn(set, formerWeights[index] ?? [], text) === id,
+    set === BEFORE_THE_FLEET ? !NAMED_CLUSTER.test(routingKey) : ownerIn(set, formerWeights[index] ?? [], routingKey) === id,
   );
 }
 
-/** One bit for the id of each cluster that owns texts. */
-export function ownerSet({ clusters }: TextHolders): number {
+/** One bit for the id of each cluster that owns routing keys. */
+export function ownerSet({ clusters }: RoutingKeyHolders): number {
   let set = 0;
-  for (const cluster of clusters) if (isOwnerOfTexts(cluster)) set |= 1 << cluster.id;
+  for (const cluster of clusters) if (isOwnerOfRoutingKeys(cluster)) set |= 1 << cluster.id;
   return set;
 }
 
-export function isOwnerOfTexts({ state, isForeign }: TextHolder): boolean {
+export function isOwnerOfRoutingKeys({ state, isForeign }: RoutingKeyHolder): boolean {
   return state === 'active' && !isForeign;
 }
 
@@ -151,17 +162,20 @@ function has(set: number, clusterId: number): boolean {
   return (set & (1 << clusterId)) !== 0;
 }
 
-/** Rendezvous hashing (Thaler and Ravishankar, 1998): a change of the set moves only texts of the clusters that come or go. */
-function ownerIn(set: number, weights: Weights, text: string | HashedText): number {
-  const order = orderOf(text, weights);
+/** Rendezvous hashing (Thaler and Ravishankar, 1998): a change of the set moves only routing keys of the clusters that come or go. */
+function ownerIn(set: number, weights: Weights, routingKey: string | HashedRoutingKey): number {
+  const order = orderOf(routingKey, weights);
   let owner = -1;
   for (let id = 0; set >>> id > 0; id++) if (has(set, id) && (owner < 0 || order(id, owner) < 0)) owner = id;
   return owner;
 }
 
-/** Returns a function that sorts cluster ids for a text, the owner first. No two are level, and the one that the text names leads. */
-export function orderOf(text: string | HashedText, weights: Weights): (oneId: number, otherId: number) => number {
-  const { hash, namedCluster: named } = hashed(text);
+/**
+ * Returns a function that sorts cluster ids for a routing key, the owner first. No two are level, and the one that the routing key names
+ * leads.
+ */
+export function orderOf(routingKey: string | HashedRoutingKey, weights: Weights): (oneId: number, otherId: number) => number {
+  const { hash, namedCluster: named } = hashed(routingKey);
   const scoreOf = (id: number): number => mix(hash ^ mix(id + 1));
   return (one, other) =>
     Number(other === named) - Number(one === named) ||
@@ -169,10 +183,10 @@ export function orderOf(text: string | HashedText, weights: Weights): (oneId: nu
 }
 
 /** FNV-1a over code points, as a signed 32-bit number. Half of a surrogate pair counts as what encoders put in its place. */
-export function hashOf(text: string): number {
+export function hashOf(routingKey: string): number {
   let hash = 0x811c9dc5 | 0;
-  for (let index = 0; index < text.length; index++) {
-    const point = text.codePointAt(index) ?? 0;
+  for (let index = 0; index < routingKey.length; index++) {
+    const point = routingKey.codePointAt(index) ?? 0;
     if (point > 0xffff) index++;
     hash = Math.imul(hash ^ (point >= 0xd800 && point <= 0xdfff ? 0xfffd : point), 0x01000193);
   }
