@@ -105,10 +105,11 @@ function entriesOf({ level, valueTypes, tables, formats, ...optional }: Declarat
 }
 
 /** `outer`: the level of what the field lies in. */
-function entriesIn({ kind, fields, item, wordLevels = {} }: Field<unknown>, path: string, outer: number): Entry[] {
+function entriesIn({ kind, fields, item, enumLevels = {} }: Field<unknown>, path: string, outer: number): Entry[] {
   if (item !== undefined) return entriesIn(item, path, outer);
-  const words = /^word\((.*)\)$/.exec(kind)?.[1]?.split('|');
-  if (words !== undefined) return words.map((word, at) => [`${path} ${word}`, String(at), Math.max(outer, wordLevels[word] ?? 0)]);
+  const enumValues = /^word\((.*)\)$/.exec(kind)?.[1]?.split('|');
+  if (enumValues !== undefined)
+    return enumValues.map((enumValue, at) => [`${path} ${enumValue}`, String(at), Math.max(outer, enumLevels[enumValue] ?? 0)]);
   return Object.entries(fields ?? {}).flatMap(([name, field], at) => {
     const level = Math.max(outer, field.level ?? 0);
     const initial = typeof field.initial === 'object' ? '' : ` = ${field.initial as string}`;
@@ -116,7 +117,7 @@ function entriesIn({ kind, fields, item, wordLevels = {} }: Field<unknown>, path
   });
 }
 
-/** The kind of a field without the words and fields in it, which have entries of their own. */
+/** The kind of a field without the enum values and fields in it, which have entries of their own. */
 function outlineOf({ kind, fields, item }: Field<unknown>): string {
   if (fields !== undefined) return 'shape';
   const [name = ''] = kind.split('(');

@@ -83,10 +83,10 @@ export class RandomFilters {
   #operand(collection: CollectionName, name: string): unknown {
     const random = this.#random;
     const kind = kindOf(collection, name);
-    const { words = [], unusedWords = [] } = fieldsOf(collection)[name] ?? {};
+    const { enumValues = [], unusedValues = [] } = fieldsOf(collection)[name] ?? {};
     if (kind === 'json') return pick(random, [...JSON_TEXTS, 'Müller', 'a']);
     if (kind === 'flag') return chance(random, 0.5);
-    if (kind === 'word') return pick(random, chance(random, 0.8) ? words.slice(0, 6) : [...words, ...unusedWords]);
+    if (kind === 'enum') return pick(random, chance(random, 0.8) ? enumValues.slice(0, 6) : [...enumValues, ...unusedValues]);
     if (kind === 'date') {
       const local = new Date(START_MS + random.integer(4) + 3_600_000).toISOString().slice(0, -1);
       return pick(random, [`${local}+01:00`, `${local}+01:00[Europe/Paris]`, new Date(START_MS + random.integer(4)).toISOString()]);

@@ -85,7 +85,7 @@ test('a key keeps its digits as a JSON number, and a key in the path does not re
   expect([await rest.search(path, { scopeKey: processInstanceKey }), await rest.search(path, { scopeKey: '1' })]).toMatchObject([[{}], []]);
 });
 
-test("all words of Camunda's types are accepted", async () => {
+test("all enum values of Camunda's types are accepted", async () => {
   const filters = [
     ['batch-operations', { state: camunda.BatchOperationStateEnum, operationType: camunda.BatchOperationTypeEnum }],
     ['batch-operations', { actorType: camunda.AuditLogActorTypeEnum }],
@@ -97,7 +97,7 @@ test("all words of Camunda's types are accepted", async () => {
     ['user-tasks', { state: camunda.UserTaskStateEnum }],
   ] as const;
   for (const [what, fields] of filters) {
-    const filter = Object.fromEntries(Object.entries(fields).map(([name, words]) => [name, { $in: Object.keys(words) }]));
+    const filter = Object.fromEntries(Object.entries(fields).map(([name, values]) => [name, { $in: Object.keys(values) }]));
     const sort = Object.keys(fields).map((field) => ({ field }));
     expect(await rest.call(`${what}/search`, { filter, sort })).toMatchObject({ httpStatus: 200 });
   }

@@ -1,7 +1,7 @@
 /** The engine writes nothing above the feature level, which rises on all partitions and never falls. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { shape, word } from '../protocol/field.ts';
+import { enumValue, shape } from '../protocol/field.ts';
 import { featureLevels } from '../protocol/levels.ts';
 import type { AnyCommand } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
@@ -47,7 +47,7 @@ test('a processor cannot write an event above the level', () => {
 
 test('a model with a newer element is deployed only after the level has risen', () => {
   const { codec } = valueTypes.PROCESS_INSTANCE;
-  const bpmnElementType = word(ELEMENT_TYPES, 'UNSPECIFIED', { SERVICE_TASK: 6 });
+  const bpmnElementType = enumValue(ELEMENT_TYPES, 'UNSPECIFIED', { SERVICE_TASK: 6 });
   const PROCESS_INSTANCE = { codec: shape({ ...codec.fields, bpmnElementType }) };
   const cluster = new EngineCluster(1, undefined, featureLevels({ min: 5, max: 6 }, { ...valueTypes, PROCESS_INSTANCE }));
   cluster.deploy('timer-catch');

@@ -27,8 +27,8 @@ export interface Field<T> {
   readonly fields?: Readonly<Record<string, Field<unknown>>>;
   /** Of a list or a map: the kind of its entries. */
   readonly item?: Field<unknown>;
-  /** Of a word: the first feature levels of its words. Default 0. */
-  readonly wordLevels?: Readonly<Record<string, number | undefined>> | undefined;
+  /** Of an enumeration: the first feature levels of its values. Default 0. */
+  readonly enumLevels?: Readonly<Record<string, number | undefined>> | undefined;
   readonly method?: CompiledField['method'];
   /** `base`: an object whose equal members are not written again. Other kinds than shapes ignore it. */
   write(out: ByteWriter, value: T, base?: T): void;
@@ -162,33 +162,37 @@ export function bytes(): Field<Uint8Array> {
 }
 
 /**
- * One word of a fixed list, stored as its index: append to the list, never reorder it. `wordLevels`: the first feature
- * level of each word that was appended.
+ * One value of an enumeration, stored as its index: append to the list, never reorder it. `enumLevels`: the first feature
+ * level of each value that was appended.
  */
-export function word<const W extends readonly string[]>(
-  words: W,
+export function enumValue<const W extends readonly string[]>(
+  enumValues: W,
   initial: W[number],
-  wordLevels?: { readonly [N in W[number]]?: number },
+  enumLevels?: { readonly [N in W[number]]?: number },
 ): Field<W[number]> {
-  const indexes = new Map<string, number>(words.map((name, index) => [name, index]));
-  // The records of one element follow each other, and have the same words.
-  let lastWord = initial;
+  const indexes = new Map<string, number>(enumValues.map((name, index) => [name, index]));
+  // The records of one element follow each other, and have the same values.
+  let lastValue = initial;
   let lastIndex = indexes.get(initial) ?? 0;
   return {
-    kind: `word(${words.join('|')})`,
+    // The accepted schema of each release calls this kind `word`.
+    kind: `word(${enumValues.join('|')})`,
     initial,
-    wordLevels,
+    enumLevels,
     write(out, value) {
-      if (value !== lastWord) {
-        lastWord = value;
+      if (value !== lastValue) {
+        lastValue = value;
         lastIndex = indexes.get(value) ?? 0;
       }
       out.varint(lastIndex);
     },
-    read: (input) => words[input.varint()] ?? initial,
+    read: (input) => enumValues[input.varint()] ?? initial,
     json: (value) => `"${value}"`,
   };
 }
+
+/** The name of {@link enumValue} in the accepted schema and its test. */
+export const word = enumValue;
 
 /** A list of one kind. */
 export function list<T>(item: Field<T>): Field<readonly T[]> & { readonly item: Field<T> } {

@@ -1,7 +1,7 @@
 /** Which level a record needs, and what an older reader gets. */
 import { expect, test } from 'vitest';
 import { ByteReader, ByteWriter } from './bytes.ts';
-import { int, list, map, shape, since, text, word } from './field.ts';
+import { enumValue, int, list, map, shape, since, text } from './field.ts';
 import { featureLevels } from './levels.ts';
 import type { AnyCommand } from './record.ts';
 import { valueType } from './value-type.ts';
@@ -12,7 +12,7 @@ const ORDER = valueType({
   intents: { PLACE: 0, SPLIT: 1 },
   intentLevels: { SPLIT: 2 },
   fields: {
-    kind: word(['PLAIN', 'EXPRESS'], 'PLAIN', { EXPRESS: 2 }),
+    kind: enumValue(['PLAIN', 'EXPRESS'], 'PLAIN', { EXPRESS: 2 }),
     parts: list(part),
     spares: map(part),
     notes: since(2, list(text())),

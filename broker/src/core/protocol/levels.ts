@@ -1,6 +1,6 @@
 /**
  * Feature levels: which records a cluster may write. While its brokers have different builds, it writes only what all
- * of them can read. The codec does not protect an older reader: it drops unknown fields, and misreads unknown words.
+ * of them can read. The codec does not protect an older reader: it drops unknown fields, and misreads unknown enum values.
  */
 import { type Field, isUnset } from './field.ts';
 import type { AnyCommand, AnyRecord } from './record.ts';
@@ -87,11 +87,11 @@ function searchIn(field: Field<unknown>, path: string): Search | undefined {
   return (level, value) => (first > level && !isUnset(field, value) ? { name: `the field ${path}`, level: first } : inner?.(level, value));
 }
 
-function innerSearchIn({ fields = {}, item, wordLevels }: Field<unknown>, path: string): Search | undefined {
-  if (wordLevels !== undefined)
-    return (level, word) => {
-      const first = wordLevels[word as string] ?? 0;
-      return first > level ? { name: `${word as string} in ${path}`, level: first } : undefined;
+function innerSearchIn({ fields = {}, item, enumLevels }: Field<unknown>, path: string): Search | undefined {
+  if (enumLevels !== undefined)
+    return (level, enumValue) => {
+      const first = enumLevels[enumValue as string] ?? 0;
+      return first > level ? { name: `${enumValue as string} in ${path}`, level: first } : undefined;
     };
   if (item !== undefined) {
     const search = searchIn(item, path);

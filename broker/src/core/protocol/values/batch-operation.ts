@@ -1,5 +1,5 @@
 /** Records of actions with many items, such as "retry all these incidents". */
-import { int, list, remoteKey, shape, since, text, word } from '../field.ts';
+import { enumValue, int, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** What is done with each item, in the words of Camunda's REST API. */
@@ -45,13 +45,13 @@ export const batchOperation = valueType({
   number: 203,
   intents: { CREATE: 0, CREATED: 1, ADD_ITEMS: 2, ITEMS_ADDED: 3, ADVANCE: 4, ADVANCED: 5, CHANGE_STATE: 6, STATE_CHANGED: 7 },
   fields: {
-    operationType: word(BATCH_OPERATION_TYPES, 'CANCEL_PROCESS_INSTANCE', {
+    operationType: enumValue(BATCH_OPERATION_TYPES, 'CANCEL_PROCESS_INSTANCE', {
       DELETE_PROCESS_INSTANCE: 1,
       SUSPEND_PROCESS_INSTANCE: 2,
       RESUME_PROCESS_INSTANCE: 2,
       MOVE_PROCESS_INSTANCE: 2,
     }),
-    state: word(BATCH_OPERATION_STATES, 'CREATED'),
+    state: enumValue(BATCH_OPERATION_STATES, 'CREATED'),
     plan: text('{}'),
     bpmnProcessId: text(),
     startedBy: text(),

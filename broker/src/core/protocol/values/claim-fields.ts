@@ -1,5 +1,5 @@
 /** The fields in which a command carries the claim of a proxy; see `claim.ts`. */
-import { int, since, word } from '../field.ts';
+import { enumValue, int, since } from '../field.ts';
 
 /**
  * - NONE: the caller is no proxy, and the cluster acts as if it were alone.
@@ -13,4 +13,4 @@ import { int, since, word } from '../field.ts';
 export const CLAIMS = ['NONE', 'IF_HELD', 'IF_FREE', 'AS_OWNER', 'AS_OWNER_LOCKED', 'THROWN', 'IF_KNOWN'] as const;
 
 /** The fields of a value that can have a claim. */
-export const claimFields = { era: since(2, int()), claim: since(2, word(CLAIMS, 'NONE', { IF_KNOWN: 5 })) };
+export const claimFields = { era: since(2, int()), claim: since(2, enumValue(CLAIMS, 'NONE', { IF_KNOWN: 5 })) };

@@ -1,6 +1,6 @@
 /** Records of a cluster in a fleet: the list of clusters, and the definitions that the home sends. */
 
-import { bytes, definitionKey, flag, int, list, shape, since, text, word } from '../field.ts';
+import { bytes, definitionKey, enumValue, flag, int, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { dividedFlag, limitFields } from './job-limit.ts';
 import { suspensionFields } from './suspension.ts';
@@ -16,7 +16,7 @@ export const clusterEntry = shape({
   addresses: list(text()),
   site: text(),
   weight: int(100),
-  state: word(['joining', 'active', 'draining', 'lost'], 'joining'),
+  state: enumValue(['joining', 'active', 'draining', 'lost'], 'joining'),
   isForeign: flag(),
   partitionCount: int(),
   routedCount: int(),

@@ -1,5 +1,5 @@
 /** Records of what went wrong: incidents, which a person resolves, and faults of the engine. */
-import { definitionKey, int, key, list, shape, since, text, word } from '../field.ts';
+import { definitionKey, enumValue, int, key, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** What went wrong. */
@@ -29,7 +29,7 @@ const gatewayCondition = shape({
   /** The name of the element that the flow leads to, or its id. */
   target: text(),
   expression: text(),
-  result: word(['FALSE', 'TRUE', 'FAILED', 'NOT_EVALUATED'], 'FALSE'),
+  result: enumValue(['FALSE', 'TRUE', 'FAILED', 'NOT_EVALUATED'], 'FALSE'),
   values: list(shape({ name: text(), value: text() })),
 });
 export type GatewayCondition = typeof gatewayCondition.initial;
@@ -44,7 +44,7 @@ export const incident = valueType({
   number: 6,
   intents: { CREATED: 0, RESOLVE: 1, RESOLVED: 2, MIGRATED: 3 },
   fields: {
-    errorType: word(ERROR_TYPES, 'UNKNOWN'),
+    errorType: enumValue(ERROR_TYPES, 'UNKNOWN'),
     errorMessage: text(),
     bpmnProcessId: text(),
     processDefinitionKey: definitionKey(),

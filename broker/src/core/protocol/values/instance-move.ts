@@ -1,5 +1,5 @@
 /** Records of process instances that move to another partition. The README of the engine explains the protocol. */
-import { definitionKey, type Field, flag, int, key, list, remoteKey, shape, since, text, word } from '../field.ts';
+import { definitionKey, enumValue, type Field, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { instanceRows, keyPair, type NewerRows } from './instance-rows.ts';
 import { scopes } from './schedule.ts';
@@ -82,7 +82,7 @@ export const instanceMove = valueType({
     allowsSignals: flag(),
     /** How long the move waits for an instance that is busy, in milliseconds. The instance runs meanwhile. */
     timeoutMs: int(5_000),
-    obstacle: word(OBSTACLES, 'NONE'),
+    obstacle: enumValue(OBSTACLES, 'NONE'),
     reason: text(),
     /** The key of the root on the other partition. Of REMIND: the message that was offered. */
     otherKey: remoteKey(),
@@ -135,7 +135,7 @@ export const keyLookup = valueType({
   intentLevels: { LIST: 5 },
   fields: {
     keys: list(remoteKey()),
-    place: word(['UNKNOWN', 'HERE', 'FROZEN', 'LEFT'], 'UNKNOWN'),
+    place: enumValue(['UNKNOWN', 'HERE', 'FROZEN', 'LEFT'], 'UNKNOWN'),
     withinMs: since(5, int()),
     scopes: since(5, scopes),
   },

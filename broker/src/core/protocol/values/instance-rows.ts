@@ -5,6 +5,7 @@
 import {
   definitionKey,
   documentText,
+  enumValue,
   type FieldValue,
   flag,
   int,
@@ -15,7 +16,6 @@ import {
   shape,
   since,
   text,
-  word,
 } from '../field.ts';
 import { incident } from './incident.ts';
 import { job, userTask } from './job.ts';
@@ -33,10 +33,10 @@ export type KeyPair = FieldValue<typeof keyPair>;
 
 const element = shape({
   key: key(),
-  state: word(['ACTIVATING', 'ACTIVATED', 'COMPLETING', 'TERMINATING'], 'ACTIVATED'),
+  state: enumValue(['ACTIVATING', 'ACTIVATED', 'COMPLETING', 'TERMINATING'], 'ACTIVATED'),
   elementId: text(),
-  elementType: word(ELEMENT_TYPES, 'UNSPECIFIED'),
-  eventType: word(EVENT_TYPES, 'UNSPECIFIED'),
+  elementType: enumValue(ELEMENT_TYPES, 'UNSPECIFIED'),
+  eventType: enumValue(EVENT_TYPES, 'UNSPECIFIED'),
   flowScopeKey: key(),
   processInstanceKey: key(),
   processDefinitionKey: definitionKey(),
@@ -59,10 +59,10 @@ const element = shape({
   startedAt: since(6, int()),
 });
 
-const jobState = word(['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_THROWN', 'SUSPENDED', 'REPORTED', 'PARKED'], 'ACTIVATABLE', {
+const jobState = enumValue(['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_THROWN', 'SUSPENDED', 'REPORTED', 'PARKED'], 'ACTIVATABLE', {
   PARKED: 3,
 });
-const taskState = word(['CREATING', 'CREATED', 'ASSIGNING', 'UPDATING', 'COMPLETING', 'CANCELING'], 'CREATED');
+const taskState = enumValue(['CREATING', 'CREATED', 'ASSIGNING', 'UPDATING', 'COMPLETING', 'CANCELING'], 'CREATED');
 
 /** Each list is ordered by key, so the root is the first element. */
 export const instanceRows = shape({
@@ -78,7 +78,9 @@ export const instanceRows = shape({
   subscriptions: list(shape({ key: key(), value: processMessageSubscription.codec })),
   signals: list(shape({ key: key(), value: signalSubscription.codec })),
   conditions: list(shape({ key: key(), value: conditionalSubscription.codec })),
-  compensations: list(shape({ key: key(), state: word(['OPEN', 'TRIGGERED', 'HANDLING'], 'OPEN'), value: compensationSubscription.codec })),
+  compensations: list(
+    shape({ key: key(), state: enumValue(['OPEN', 'TRIGGERED', 'HANDLING'], 'OPEN'), value: compensationSubscription.codec }),
+  ),
   loopOutputs: list(shape({ key: key(), bodyKey: key(), loopCounter: int(), output: text() })),
   sizes: list(shape({ key: key(), rootKey: key(), elements: int(), bytes: int() })),
   suspensions: list(shape({ key: key(), value: instanceSuspension.codec })),

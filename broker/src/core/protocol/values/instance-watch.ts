@@ -1,5 +1,5 @@
 /** Records of callers that wait for the outcome of a process instance. */
-import { since, text, word } from '../field.ts';
+import { enumValue, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { scopes } from './schedule.ts';
 
@@ -19,7 +19,7 @@ export const instanceWatch = valueType({
     /** Of GET: what the caller may see. Empty: everything. */
     scopes: since(4, scopes),
     /** Of the answer to GET. UNKNOWN: it is no run, has an incident, has ended otherwise or earlier, is paged out, or is hidden. */
-    outcome: since(4, word(['UNKNOWN', 'RUNNING', 'COMPLETED'], 'UNKNOWN')),
+    outcome: since(4, enumValue(['UNKNOWN', 'RUNNING', 'COMPLETED'], 'UNKNOWN')),
     result: since(4, text()),
   },
 });

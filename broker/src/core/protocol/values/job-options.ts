@@ -1,5 +1,5 @@
 /** The options of an enqueued job, as records hold them. A default is the initial value, so nothing is written for it. */
-import { type FieldValue, flag, hintSince, int, remoteKey, shape, since, text, word } from '../field.ts';
+import { enumValue, type FieldValue, flag, hintSince, int, remoteKey, shape, since, text } from '../field.ts';
 import { ATTEMPTS_DEFAULT } from '../job-definition.ts';
 import { backoffProblem } from '../stored-backoff.ts';
 
@@ -35,7 +35,7 @@ export const jobOptions = shape({
   /** How long the history keeps the run. -1: as long as any instance. */
   keepCompletedMs: since(4, int(-1)),
   keepFailedMs: since(4, int(-1)),
-  ifExists: since(4, word(IF_EXISTS, 'KEEP')),
+  ifExists: since(4, enumValue(IF_EXISTS, 'KEEP')),
   /** Workers do not get the job before this time. */
   atMs: since(4, int(-1)),
   /** A debounce ends so long after its first call. -1: never. */
@@ -50,7 +50,7 @@ export const jobOptions = shape({
   /** Of a debounced run that has taken its id from a completed one: the id stays taken until this time. */
   keptUntilMs: since(5, int(-1)),
   /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
-  inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: word(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
+  inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: enumValue(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
   unsetOptions: hintSince(6, int()),
 });
 

@@ -1,5 +1,5 @@
 /** Records of what a handler says while it works: its progress and its log. Only the history keeps them. */
-import { definitionKey, flag, hintSince, int, key, list, shape, since, text, word } from '../field.ts';
+import { definitionKey, enumValue, flag, hintSince, int, key, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 export const LOG_LEVELS = ['INFO', 'WARN', 'ERROR'] as const;
@@ -21,7 +21,7 @@ export const jobProgress = valueType({
     total: int(),
     message: text(),
     /** `ageMs`: how long before this record the handler wrote the line. */
-    lines: list(shape({ level: word(LOG_LEVELS, 'INFO'), message: text(), ageMs: hintSince(6, int()) })),
+    lines: list(shape({ level: enumValue(LOG_LEVELS, 'INFO'), message: text(), ageMs: hintSince(6, int()) })),
     droppedLines: int(),
     attempt: int(1),
     processInstanceKey: key(),

@@ -1,5 +1,19 @@
 /** Records of work: jobs for workers, and user tasks for people. */
-import { definitionKey, documentText, errorText, type FieldsValue, flag, int, key, list, map, shape, since, text, word } from '../field.ts';
+import {
+  definitionKey,
+  documentText,
+  enumValue,
+  errorText,
+  type FieldsValue,
+  flag,
+  int,
+  key,
+  list,
+  map,
+  shape,
+  since,
+  text,
+} from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { runOptions } from './job-options.ts';
 
@@ -71,8 +85,8 @@ export const jobFields = {
   elementId: text(),
   elementInstanceKey: key(),
   tenantId: text('<default>'),
-  jobKind: word(JOB_KINDS, 'BPMN_ELEMENT'),
-  jobListenerEventType: word(LISTENER_EVENT_TYPES, 'UNSPECIFIED'),
+  jobKind: enumValue(JOB_KINDS, 'BPMN_ELEMENT'),
+  jobListenerEventType: enumValue(LISTENER_EVENT_TYPES, 'UNSPECIFIED'),
   changedAttributes: list(text()),
   priority: int(0),
   tags: list(text()),
@@ -297,6 +311,6 @@ export const userTask = valueType({
     creationTimestamp: int(-1),
     tenantId: text('<default>'),
     deniedReason: text(),
-    variableSemantics: word(['NONE', 'PROPAGATE', 'LOCAL'], 'NONE'),
+    variableSemantics: enumValue(['NONE', 'PROPAGATE', 'LOCAL'], 'NONE'),
   },
 });

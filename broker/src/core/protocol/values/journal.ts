@@ -1,5 +1,5 @@
 /** Records of journals: the durable steps of a job's handler. */
-import { errorText, type FieldValue, flag, int, key, list, longText, shape, since, text, word } from '../field.ts';
+import { enumValue, errorText, type FieldValue, flag, int, key, list, longText, shape, since, text } from '../field.ts';
 import { entryValue } from '../packed-failures.ts';
 import { valueType } from '../value-type.ts';
 import { jobOptions } from './job-options.ts';
@@ -34,7 +34,7 @@ const ENTRY_FORMS = [
 export type EntryForm = (typeof ENTRY_FORMS)[number];
 export const form = since(
   4,
-  word(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5, CUT_OFF: 5, CHECKPOINT: 5 }),
+  enumValue(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5, CUT_OFF: 5, CHECKPOINT: 5 }),
 );
 
 /** The failure of an entry that has lost a race. */
@@ -51,7 +51,7 @@ export const fanOutPlan = shape({ total: int(), digest: int(), concurrency: int(
 
 /** What a worker says of an entry, and what it gets back. Kind, name and occurrence identify the entry in its journal. */
 export const entryFields = {
-  kind: word(ENTRY_KINDS, 'STEP'),
+  kind: enumValue(ENTRY_KINDS, 'STEP'),
   name: text(),
   occurrence: int(1),
   /** JSON text, or empty. Of a new call: its variables. */

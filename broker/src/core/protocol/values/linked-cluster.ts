@@ -1,5 +1,5 @@
 /** Records of what a partition exchanges with the other clusters of its fleet: subscriptions, signals and messages. */
-import { definitionKey, documentText, flag, int, key, list, remoteKey, shape, since, text, word } from '../field.ts';
+import { definitionKey, documentText, enumValue, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /**
@@ -18,7 +18,7 @@ export const linkedCluster = valueType({
   fields: {
     clusterId: int(),
     pairing: int(),
-    phase: word(['COPYING', 'LINKED', 'LEAVING'], 'COPYING'),
+    phase: enumValue(['COPYING', 'LINKED', 'LEAVING'], 'COPYING'),
     sinceMs: int(),
     table: int(),
     piece: int(),
@@ -91,7 +91,7 @@ export const fleetDelivery = valueType({
     pairing: int(),
     sourceKey: remoteKey(),
     firstUnacknowledged: int(),
-    kind: word(['MESSAGE', 'SIGNAL', 'START'], 'MESSAGE', { START: 3 }),
+    kind: enumValue(['MESSAGE', 'SIGNAL', 'START'], 'MESSAGE', { START: 3 }),
     name: text(),
     variables: documentText(),
     tenantId: text('<default>'),

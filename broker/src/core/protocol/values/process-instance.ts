@@ -1,6 +1,6 @@
 /** Records of process instances: their life, creation, result, migration and modification. */
 
-import { definitionKey, documentText, flag, hintSince, int, key, list, shape, since, text, word } from '../field.ts';
+import { definitionKey, documentText, enumValue, flag, hintSince, int, key, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { jobOptions } from './job-options.ts';
@@ -86,14 +86,14 @@ export const processInstance = valueType({
     SEQUENCE_FLOW_DELETED: 14,
   },
   fields: {
-    bpmnElementType: word(ELEMENT_TYPES, 'UNSPECIFIED'),
+    bpmnElementType: enumValue(ELEMENT_TYPES, 'UNSPECIFIED'),
     elementId: text(),
     bpmnProcessId: text(),
     version: int(-1),
     processDefinitionKey: definitionKey(),
     processInstanceKey: key(),
     flowScopeKey: key(),
-    bpmnEventType: word(EVENT_TYPES, 'UNSPECIFIED'),
+    bpmnEventType: enumValue(EVENT_TYPES, 'UNSPECIFIED'),
     parentProcessInstanceKey: key(),
     parentElementInstanceKey: key(),
     tenantId: text('<default>'),

@@ -1,5 +1,5 @@
 /** Records of what handlers emit, and of those who follow a run. `engine/runs/output/README.md` explains them. */
-import { definitionKey, type FieldValue, flag, int, key, list, longText, remoteKey, shape, since, text, word } from '../field.ts';
+import { definitionKey, enumValue, type FieldValue, flag, int, key, list, longText, remoteKey, shape, since, text } from '../field.ts';
 import { hashOf } from '../routing-key-owner.ts';
 import { valueType } from '../value-type.ts';
 import { RUN_STATES } from './run.ts';
@@ -65,7 +65,7 @@ export const outputPage = shape({
   /** The number of the last output that there is. */
   last: int(),
   items: list(outputItem),
-  state: word(RUN_STATES, 'RUNNING'),
+  state: enumValue(RUN_STATES, 'RUNNING'),
   hasEnded: flag(),
   progress: lastProgress,
   /** Only for FOLLOW: the instance has moved, or has ended without output. */

@@ -2,6 +2,7 @@
 
 import {
   definitionKey,
+  enumValue,
   errorText,
   type Field,
   type FieldValue,
@@ -15,7 +16,6 @@ import {
   shape,
   since,
   text,
-  word,
 } from '../field.ts';
 import { entryValue } from '../packed-failures.ts';
 import { valueType } from '../value-type.ts';
@@ -36,7 +36,7 @@ const view = shape({
   type: text(),
   businessId: text(),
   tenantId: text('<default>'),
-  state: word(RUN_STATES, 'WAITING'),
+  state: enumValue(RUN_STATES, 'WAITING'),
   attempt: int(1),
   tags: list(text()),
   /** Empty: the caller may not read it. */
@@ -114,7 +114,7 @@ export const run = valueType({
     bpmnProcessId: text(),
     businessId: text(),
     /** If there are any, a run in another state is not found. Of SUPERSEDE: the state of the later run. */
-    states: list(word(RUN_STATES, 'WAITING')),
+    states: list(enumValue(RUN_STATES, 'WAITING')),
     fromStep: text(),
     /** Of an answer without a key: the run that holds the id. Of ADVANCE: the key in the hold of its sequence. */
     otherKey: remoteKey(),
@@ -144,7 +144,7 @@ export const run = valueType({
     /** Of RETRY: the input that replaces the run's. Empty: none. */
     newInput: since(5, longText()),
     /** Of RETRY: if there are any, it is refused for a run in another state. */
-    ifStates: since(5, list(word(RUN_STATES, 'WAITING'))),
+    ifStates: since(5, list(enumValue(RUN_STATES, 'WAITING'))),
     /** Of SEND: a run that has ended as failed takes the message, too. */
     reachesFailed: since(5, flag()),
     /** Of FREE: the id stays taken, and its hold only notes that its runs have ended. */

@@ -1,6 +1,7 @@
 /** Records of schedules. `engine/runs/schedules/README.md` explains them. Times are milliseconds since 1970. */
 import {
   documentText,
+  enumValue,
   type Field,
   type FieldValue,
   flag,
@@ -12,7 +13,6 @@ import {
   shape,
   since,
   text,
-  word,
 } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
@@ -46,8 +46,8 @@ const settings = shape({
   timeZone: text(),
   everyMs: int(),
   variables: documentText(),
-  overlap: word(OVERLAPS, 'SKIP', { AUTO: AUTO_OVERLAP_LEVEL }),
-  missed: word(MISSED_RULES, 'ONCE'),
+  overlap: enumValue(OVERLAPS, 'SKIP', { AUTO: AUTO_OVERLAP_LEVEL }),
+  missed: enumValue(MISSED_RULES, 'ONCE'),
   jitterMs: int(),
   /** Both are included; 0 for none. */
   startAtMs: since(4, int()),
@@ -63,7 +63,7 @@ export const scheduleSettings: Named<ScheduleSettings> = settings;
 const scheduleRun = shape({
   timeMs: int(-1),
   instanceKey: remoteKey(),
-  state: word(RUN_STATES, 'UNSPECIFIED', { FAILED: 4 }),
+  state: enumValue(RUN_STATES, 'UNSPECIFIED', { FAILED: 4 }),
   error: text(),
   /** Failures of its job since that last made progress. */
   failedAttempts: since(4, int()),

@@ -1,5 +1,5 @@
 /** Records of suspensions, and of what waits for their end. */
-import { bytes, documentText, int, key, remoteKey, text, word } from '../field.ts';
+import { bytes, documentText, enumValue, int, key, remoteKey, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** What can be suspended. */
@@ -12,7 +12,7 @@ const intents = { SUSPEND: 0, SUSPENDED: 1, RESUME: 2, RESUMED: 3 } as const;
 
 /** `name`: the id of a process, or a job type. `actor`: who gave the command; empty if that is not known. */
 export const suspensionFields = {
-  kind: word(SUSPENSION_KINDS, 'PROCESS_INSTANCE'),
+  kind: enumValue(SUSPENSION_KINDS, 'PROCESS_INSTANCE'),
   processInstanceKey: key(),
   name: text(),
   tenantId: text('<default>'),
@@ -47,7 +47,7 @@ export const heldCommand = valueType({
   level: 2,
   intents: { HELD: 0, RELEASE: 1, RELEASED: 2, DISCARDED: 3, RETURNED: 4 },
   fields: {
-    kind: word(HELD_KINDS, 'STEP'),
+    kind: enumValue(HELD_KINDS, 'STEP'),
     processInstanceKey: key(),
     heldBy: text(),
     targetKey: key(),
@@ -72,7 +72,7 @@ export const fullQueue = valueType({
   level: 2,
   intents: { NOTE: 0, NOTED: 1, CHECK: 2, ASK: 3, CLEAR: 4, CLEARED: 5 },
   fields: {
-    kind: word(['MESSAGE', 'SIGNAL'], 'MESSAGE'),
+    kind: enumValue(['MESSAGE', 'SIGNAL'], 'MESSAGE'),
     name: text(),
     correlationKey: text(),
     tenantId: text('<default>'),

@@ -1,5 +1,5 @@
 /** Records that let a cluster be restored to a point in time, and that say when it was. */
-import { int, list, shape, since, word } from '../field.ts';
+import { enumValue, int, list, shape, since } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** The feature level of planned promotions. */
@@ -33,9 +33,9 @@ export const timeline = valueType({
     causes: list(shape({ partitionId: int(), position: int() })),
     cutPosition: int(),
     cutTime: int(),
-    promotion: since(PROMOTION_LEVEL, word(['NONE', 'PLANNED', 'FORCED'], 'NONE')),
+    promotion: since(PROMOTION_LEVEL, enumValue(['NONE', 'PLANNED', 'FORCED'], 'NONE')),
     attempt: since(PROMOTION_LEVEL, int()),
-    intake: since(PROMOTION_LEVEL, word(INTAKES, 'OPEN')),
+    intake: since(PROMOTION_LEVEL, enumValue(INTAKES, 'OPEN')),
     lostUntil: since(3, int()),
     cutKey: since(3, int()),
   },

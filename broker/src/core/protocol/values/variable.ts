@@ -1,5 +1,5 @@
 /** Records of variables. */
-import { definitionKey, documentText, flag, key, longText, since, text, word } from '../field.ts';
+import { definitionKey, documentText, enumValue, flag, key, longText, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** VARIABLE: one variable of one scope; the value is JSON text. */
@@ -26,7 +26,7 @@ export const variableDocument = valueType({
   intents: { UPDATE: 0, UPDATED: 1 },
   fields: {
     scopeKey: key(),
-    updateSemantics: word(['PROPAGATE', 'LOCAL'], 'PROPAGATE'),
+    updateSemantics: enumValue(['PROPAGATE', 'LOCAL'], 'PROPAGATE'),
     variables: documentText(),
     tenantId: text('<default>'),
     /** Ours: each variable is replaced in the scope and in all scopes below it. The scope gets those that none has. */

@@ -10,7 +10,7 @@ import { changeBatch, createBatch } from '../rest/operations/batch-operations.ts
 import { expectUniqueMembers } from '../rest/unique-members.ts';
 import { type HistoryMethod, historyCall } from './history-call.ts';
 import { incidents, processInstances } from './searches.ts';
-import { TypedCollection, wordOf } from './typed-collection.ts';
+import { enumValueOf, TypedCollection } from './typed-collection.ts';
 
 const batches = new TypedCollection<wire.BatchOperationInfo>('batchOperations', wire.BatchOperationInfo, {
   batchOperationType: wire.BatchType,
@@ -30,7 +30,7 @@ function bodyOf(request: wire.CreateBatchOperationRequest): Uint8Array {
     throw invalidRequest('the filter has no condition, and would select everything: to act on all, name their state');
   const document = variables === '' ? undefined : new JsonText(accepted(checkedVariables(variables)));
   return Buffer.from(
-    writeJson({ type: wordOf(wire.BatchType, type, 'type'), ...choice, limit, isPreview, plan: { ...plan, variables: document } }),
+    writeJson({ type: enumValueOf(wire.BatchType, type, 'type'), ...choice, limit, isPreview, plan: { ...plan, variables: document } }),
   );
 }
 

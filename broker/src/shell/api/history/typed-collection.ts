@@ -52,13 +52,14 @@ function prefixOf(values: Enum): string {
 }
 
 /** Returns the name of a value without its prefix. Throws for UNSPECIFIED, and for a number of a later contract. */
-export function wordOf(values: Enum, value: unknown, field: string): string {
+export function enumValueOf(values: Enum, value: unknown, field: string): string {
   const known = Object.entries(values).flatMap(([name, number]) =>
-    number > 0 ? [{ word: name.slice(prefixOf(values).length), number }] : [],
+    number > 0 ? [{ enumValue: name.slice(prefixOf(values).length), number }] : [],
   );
   const found = known.find(({ number }) => number === value);
-  if (found === undefined) throw invalidRequest(`'${field}' has no known value: use one of ${known.map(({ word }) => word).join(', ')}`);
-  return found.word;
+  if (found === undefined)
+    throw invalidRequest(`'${field}' has no known value: use one of ${known.map(({ enumValue }) => enumValue).join(', ')}`);
+  return found.enumValue;
 }
 
 export class TypedCollection<Message extends object> {
@@ -117,7 +118,7 @@ export class TypedCollection<Message extends object> {
       if (value === undefined || (Array.isArray(value) && value.length === 0)) continue;
       if (filter.has(name)) throw invalidRequest(`'${name}' is both a field of the filter and in its conditions: leave one out`);
       const form = this.#forms[name];
-      if (typeof form === 'object') filter.set(name, wordOf(form, value, name));
+      if (typeof form === 'object') filter.set(name, enumValueOf(form, value, name));
       else filter.set(name, typeof value === 'bigint' ? String(value) : value);
     }
     return Object.fromEntries(filter);

@@ -1,13 +1,13 @@
 /** Bodies are read with every digit, and a wrong one is refused with its place. */
 import { expect, test } from 'vitest';
-import { date, document, flag, integer, key, list, object, optional, text, word } from './shape.ts';
+import { date, document, enumValue, flag, integer, key, list, object, optional, text } from './shape.ts';
 
 const body = object({
   name: text,
   key: optional(key),
   variables: optional(document),
   items: optional(list(object({ id: text, count: optional(integer) }))),
-  state: optional(word(['ACTIVE', 'COMPLETED'])),
+  state: optional(enumValue(['ACTIVE', 'COMPLETED'])),
   isOpen: optional(flag),
   since: optional(date),
 });
@@ -26,13 +26,13 @@ test('variables stay as they were sent, and keys become numbers of 64 bits', () 
   expect(read).toMatchObject({ key: 9007199254740993n, variables: '{"id":12345678901234567890,"price":1.10}' });
 });
 
-test('null means that a member is absent, and words have any case', () => {
+test('null means that a member is absent, and enum values have any case', () => {
   expect(body.read('{"name":"a","key":null,"state":"active"}', '')).toMatchObject({ name: 'a', key: undefined, state: 'ACTIVE' });
 });
 
-test.each(['ACTIVE', 'skip', 'notStarted'])('the word %s is read in any case, and is returned as it is listed', (listed) => {
+test.each(['ACTIVE', 'skip', 'notStarted'])('the enum value %s is read in any case, and is returned as it is listed', (listed) => {
   for (const given of [listed, listed.toLowerCase(), listed.toUpperCase()])
-    expect(word(['other', listed]).read(JSON.stringify(given), 'state')).toBe(listed);
+    expect(enumValue(['other', listed]).read(JSON.stringify(given), 'state')).toBe(listed);
 });
 
 test.each([

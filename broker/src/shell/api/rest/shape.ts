@@ -100,14 +100,14 @@ export const document: Shape<string> = {
 /** Any JSON value. It stays JSON text. */
 export const anything: Shape<string> = { schema: {}, read: (text) => text };
 
-/** One of these words. Their case does not matter. */
-export function word<const W extends readonly string[]>(words: W): Shape<W[number]> {
+/** One of these values. Their case does not matter. */
+export function enumValue<const W extends readonly string[]>(enumValues: W): Shape<W[number]> {
   return {
-    schema: { type: 'string', enum: words },
+    schema: { type: 'string', enum: enumValues },
     read(text, at) {
       const value = valueOf(text, at);
-      const found = typeof value === 'string' ? words.find((known) => known.toUpperCase() === value.toUpperCase()) : undefined;
-      if (found === undefined) throw invalidRequest(`'${at}' is ${shortened(text)}: use one of ${words.join(', ')}`);
+      const found = typeof value === 'string' ? enumValues.find((known) => known.toUpperCase() === value.toUpperCase()) : undefined;
+      if (found === undefined) throw invalidRequest(`'${at}' is ${shortened(text)}: use one of ${enumValues.join(', ')}`);
       return found;
     },
   };

@@ -12,7 +12,7 @@ import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../core/protocol/values/j
 import { LOG_LEVELS } from '../../../core/protocol/values/job-progress.ts';
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
 import { SUSPENSION_KINDS } from '../../../core/protocol/values/suspension.ts';
-import { date, filterOnly, flag, type ItemField, integer, json, key, nullable, text, textList, textMap, word } from './field.ts';
+import { date, enumValue, filterOnly, flag, type ItemField, integer, json, key, nullable, text, textList, textMap } from './field.ts';
 import { JOB_PHASES, jobPhases } from './job-phase-collection.ts';
 import { cutEntries, journalEntries } from './journal-collection.ts';
 import { objectReleases } from './object-releases.ts';
@@ -58,7 +58,7 @@ export const BATCH_ITEM_STATES = ['ACTIVE', 'COMPLETED', 'FAILED', 'CANCELED'] a
 const tenantId = text;
 /** That of the instance. */
 const businessId = filterOnly(nullable(text));
-const batchOperationType = word(BATCH_OPERATION_TYPES, [
+const batchOperationType = enumValue(BATCH_OPERATION_TYPES, [
   'DELETE_DECISION_DEFINITION',
   'DELETE_DECISION_INSTANCE',
   'DELETE_PROCESS_DEFINITION',
@@ -79,7 +79,7 @@ export const collections = {
     rootProcessInstanceKey: key,
     startDate: date,
     endDate: nullable(date),
-    state: word(PROCESS_INSTANCE_STATES),
+    state: enumValue(PROCESS_INSTANCE_STATES),
     /** Whether the instance, or one that it called, has an open incident. */
     hasIncident: flag,
     tags: textList,
@@ -101,7 +101,7 @@ export const collections = {
     hasRetriesLeft: filterOnly(flag),
     /** The following select instances by one of their element instances: all apply to the same one. */
     elementId: filterOnly(text),
-    elementInstanceState: filterOnly(word(INSTANCE_STATES)),
+    elementInstanceState: filterOnly(enumValue(INSTANCE_STATES)),
     hasElementInstanceIncident: filterOnly(flag),
     /** A batch operation that had the instance, or an incident of it, as an item. The two names mean the same. */
     batchOperationKey: filterOnly(key),
@@ -120,8 +120,8 @@ export const collections = {
     elementId: text,
     /** The name in the diagram, or the id if there is none. */
     elementName: text,
-    type: word(ELEMENT_TYPES, ['UNKNOWN']),
-    state: word(INSTANCE_STATES),
+    type: enumValue(ELEMENT_TYPES, ['UNKNOWN']),
+    state: enumValue(INSTANCE_STATES),
     startDate: date,
     endDate: nullable(date),
     hasIncident: flag,
@@ -152,9 +152,9 @@ export const collections = {
     elementId: text,
     elementInstanceKey: key,
     jobKey: nullable(key),
-    errorType: word(ERROR_TYPES, ['UNSPECIFIED']),
+    errorType: enumValue(ERROR_TYPES, ['UNSPECIFIED']),
     errorMessage: text,
-    state: word(['ACTIVE', 'RESOLVED'], ['MIGRATED', 'PENDING', 'UNKNOWN']),
+    state: enumValue(['ACTIVE', 'RESOLVED'], ['MIGRATED', 'PENDING', 'UNKNOWN']),
     creationTime: date,
     tenantId,
     /** Ours. */
@@ -169,10 +169,10 @@ export const collections = {
     jobKey: key,
     type: text,
     worker: text,
-    state: word(JOB_STATES),
+    state: enumValue(JOB_STATES),
     retries: integer,
-    kind: word(JOB_KINDS),
-    listenerEventType: word(LISTENER_EVENT_TYPES),
+    kind: enumValue(JOB_KINDS),
+    listenerEventType: enumValue(LISTENER_EVENT_TYPES),
     processDefinitionKey: key,
     processDefinitionId: text,
     processInstanceKey: key,
@@ -204,7 +204,7 @@ export const collections = {
     /** Ours: it waits for an open entry of its journal, and not for a worker. */
     isParked: flag,
     /** Ours: null after its end. */
-    phase: nullable(word(JOB_PHASES)),
+    phase: nullable(enumValue(JOB_PHASES)),
     /** Ours: when that phase began. After the end: when its last worker got it, if that is known. */
     phaseStartTime: nullable(date),
     businessId,
@@ -234,7 +234,7 @@ export const collections = {
     lineKey: key,
     jobKey: key,
     attempt: integer,
-    level: word(LOG_LEVELS),
+    level: enumValue(LOG_LEVELS),
     message: text,
     time: date,
     processInstanceKey: key,
@@ -247,7 +247,7 @@ export const collections = {
   userTasks: {
     userTaskKey: key,
     name: nullable(text),
-    state: word(USER_TASK_STATES),
+    state: enumValue(USER_TASK_STATES),
     assignee: nullable(text),
     candidateGroups: textList,
     candidateUsers: textList,
@@ -281,7 +281,7 @@ export const collections = {
     correlationKey: text,
     messageId: nullable(text),
     /** BUFFERED: the message waits for a subscription until `deadline`. */
-    state: word(['BUFFERED', 'EXPIRED']),
+    state: enumValue(['BUFFERED', 'EXPIRED']),
     variables: json,
     publicationTime: date,
     deadline: date,
@@ -292,7 +292,7 @@ export const collections = {
     messageName: text,
     /** Null for the start event of a process. */
     correlationKey: nullable(text),
-    messageSubscriptionState: word(['CREATED', 'CORRELATED', 'DELETED', 'MIGRATED']),
+    messageSubscriptionState: enumValue(['CREATED', 'CORRELATED', 'DELETED', 'MIGRATED']),
     lastUpdatedDate: date,
     processDefinitionKey: nullable(key),
     processDefinitionId: text,
@@ -302,7 +302,7 @@ export const collections = {
     elementInstanceKey: nullable(key),
     tenantId,
     businessId,
-    messageSubscriptionType: filterOnly(word(['PROCESS_EVENT', 'START_EVENT'])),
+    messageSubscriptionType: filterOnly(enumValue(['PROCESS_EVENT', 'START_EVENT'])),
     processDefinitionName: filterOnly(nullable(text)),
     processDefinitionVersion: filterOnly(integer),
   },
@@ -342,7 +342,7 @@ export const collections = {
   /** Suspensions in force, and those that have ended. Ours. */
   suspensions: {
     suspensionKey: key,
-    kind: word(SUSPENSION_KINDS),
+    kind: enumValue(SUSPENSION_KINDS),
     /** The job type, or the id of the process, also of an instance. */
     name: text,
     processInstanceKey: nullable(key),
@@ -387,7 +387,7 @@ export const collections = {
     resourceName: text,
     hasStartForm: flag,
     /** DELETED: its instances and its diagram are still there. */
-    state: word(['ACTIVE', 'DRAINING', 'DELETED']),
+    state: enumValue(['ACTIVE', 'DRAINING', 'DELETED']),
     tenantId,
     /** Ours. */
     deploymentTime: date,
@@ -422,10 +422,10 @@ export const collections = {
     decisionDefinitionId: text,
     decisionDefinitionName: text,
     decisionDefinitionVersion: integer,
-    decisionDefinitionType: word(['DECISION_TABLE', 'LITERAL_EXPRESSION', 'UNSPECIFIED', 'UNKNOWN']),
+    decisionDefinitionType: enumValue(['DECISION_TABLE', 'LITERAL_EXPRESSION', 'UNSPECIFIED', 'UNKNOWN']),
     decisionRequirementsKey: key,
     rootDecisionDefinitionKey: key,
-    state: word(['EVALUATED', 'FAILED'], ['UNSPECIFIED', 'UNKNOWN']),
+    state: enumValue(['EVALUATED', 'FAILED'], ['UNSPECIFIED', 'UNKNOWN']),
     evaluationDate: date,
     evaluationFailure: nullable(text),
     /** JSON text. */
@@ -444,10 +444,10 @@ export const collections = {
   batchOperations: {
     batchOperationKey: key,
     batchOperationType,
-    state: word(BATCH_OPERATION_STATES, ['FAILED', 'PARTIALLY_COMPLETED']),
+    state: enumValue(BATCH_OPERATION_STATES, ['FAILED', 'PARTIALLY_COMPLETED']),
     startDate: date,
     endDate: nullable(date),
-    actorType: nullable(word(['USER'], ['ANONYMOUS', 'CLIENT', 'UNKNOWN'])),
+    actorType: nullable(enumValue(['USER'], ['ANONYMOUS', 'CLIENT', 'UNKNOWN'])),
     actorId: nullable(text),
     operationsTotalCount: integer,
     operationsCompletedCount: integer,
@@ -468,7 +468,7 @@ export const collections = {
     operationType: batchOperationType,
     processInstanceKey: key,
     /** CANCELED: the operation was stopped before. */
-    state: word(BATCH_ITEM_STATES, ['SKIPPED']),
+    state: enumValue(BATCH_ITEM_STATES, ['SKIPPED']),
     processedDate: nullable(date),
     /** Why the broker refused the command. */
     errorMessage: nullable(text),

@@ -6,21 +6,21 @@ export interface ItemField<T> {
    * How the value is written. `key`: decimal digits. `date`: ISO 8601 in UTC with milliseconds.
    * `list` and `map`: of texts. `json`: JSON text.
    */
-  readonly kind: 'key' | 'text' | 'integer' | 'date' | 'flag' | 'word' | 'list' | 'map' | 'json';
+  readonly kind: 'key' | 'text' | 'integer' | 'date' | 'flag' | 'enum' | 'list' | 'map' | 'json';
   /** Whether the value can be null. */
   readonly isNullable: boolean;
   /** Whether only filters have the field, and items do not. */
   readonly isFilterOnly: boolean;
-  /** The possible values of a `word`. */
-  readonly words: readonly string[];
-  /** Further words that filters may name, because Camunda's API has them. No item has one. */
-  readonly unusedWords: readonly string[];
+  /** The possible values of an `enum`. */
+  readonly enumValues: readonly string[];
+  /** Further values that filters may name, because Camunda's API has them. No item has one. */
+  readonly unusedValues: readonly string[];
   /** Carries the type; there is no value. */
   readonly type?: T;
 }
 
-function field<T>(kind: ItemField<T>['kind'], words: readonly string[] = []): ItemField<T> {
-  return { kind, isNullable: false, isFilterOnly: false, words, unusedWords: [] };
+function field<T>(kind: ItemField<T>['kind'], enumValues: readonly string[] = []): ItemField<T> {
+  return { kind, isNullable: false, isFilterOnly: false, enumValues, unusedValues: [] };
 }
 
 export const key = field<string>('key');
@@ -32,9 +32,9 @@ export const textList = field<readonly string[]>('list');
 export const textMap = field<Readonly<Record<string, string>>>('map');
 export const json = field<string>('json');
 
-/** One word of a list. */
-export function word<const W extends readonly string[]>(words: W, unusedWords: readonly string[] = []): ItemField<W[number]> {
-  return { ...field<W[number]>('word', words), unusedWords };
+/** One value of an enumeration. */
+export function enumValue<const W extends readonly string[]>(enumValues: W, unusedValues: readonly string[] = []): ItemField<W[number]> {
+  return { ...field<W[number]>('enum', enumValues), unusedValues };
 }
 
 /** A field that can be null. */

@@ -1,5 +1,5 @@
 /** The phases of jobs, and the collection of those that have ended. `collections.ts` explains how a collection is declared. */
-import { date, integer, key, nullable, text, word } from './field.ts';
+import { date, enumValue, integer, key, nullable, text } from './field.ts';
 
 /** What an open job does. SLEEPING: it is parked or delayed. STOPPED: it has an incident. */
 export const JOB_PHASES = ['WAITING', 'RUNNING', 'SLEEPING', 'BACKING_OFF', 'STOPPED'] as const;
@@ -17,12 +17,12 @@ export function attemptOfLastLease(phases: string, instance: string, job: string
 /** It has no item for the waits between them, nor for the last phase, so a job that succeeds at once has none. */
 export const jobPhases = {
   phaseKey: key,
-  phase: word(JOB_PHASES),
+  phase: enumValue(JOB_PHASES),
   attempt: integer,
   startTime: date,
   endTime: date,
   /** The following are those of a RUNNING phase. */
-  outcome: nullable(word(RUN_ENDS)),
+  outcome: nullable(enumValue(RUN_ENDS)),
   worker: nullable(text),
   errorMessage: nullable(text),
   /** When the backoff that follows is due. */

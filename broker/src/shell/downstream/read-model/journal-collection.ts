@@ -1,16 +1,16 @@
 /** The collection of the entries of journals. `collections.ts` explains how a collection is declared. */
 import { ENTRY_KINDS } from '../../../core/protocol/values/journal.ts';
-import { date, flag, integer, key, nullable, text, word } from './field.ts';
+import { date, enumValue, flag, integer, key, nullable, text } from './field.ts';
 
 /** WITHDRAWN: the job has ended before the entry. */
 export const ENTRY_STATES = ['OPEN', 'COMPLETED', 'FAILED', 'TIMED_OUT', 'WITHDRAWN'] as const;
 
 export const journalEntries = {
   entryKey: key,
-  kind: word(ENTRY_KINDS),
+  kind: enumValue(ENTRY_KINDS),
   name: text,
   occurrence: integer,
-  state: word(ENTRY_STATES),
+  state: enumValue(ENTRY_STATES),
   /** Its place among the settled entries of its job, from 1. */
   order: nullable(integer),
   startTime: date,

@@ -1,6 +1,6 @@
 /** The collection of runs: the instances of generated processes. `collections.ts` explains how a collection is declared. */
 import { RUN_STATES, type RunState } from '../../../core/protocol/values/run.ts';
-import { date, flag, integer, key, nullable, text, textList, word } from './field.ts';
+import { date, enumValue, flag, integer, key, nullable, text, textList } from './field.ts';
 
 /** How a state is stored and selected. */
 export const runStateNumber = (state: RunState): number => RUN_STATES.indexOf(state);
@@ -28,7 +28,7 @@ export const runs = {
   type: text,
   /** Its id, or its sequence behind a prefix. A called run has that of its caller. */
   businessId: nullable(text),
-  state: word(RUN_STATES),
+  state: enumValue(RUN_STATES),
   /** It has not ended. A failed run with an incident is open. Unlike `state`, it has an index. */
   isOpen: flag,
   /** It ended while the history was off. */

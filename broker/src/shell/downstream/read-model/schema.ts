@@ -2,7 +2,7 @@
  * The tables of the read model. Each partition has a database of its own, so all keys are counters
  * of this partition; only keys of definitions are counters of the deployment partition.
  *
- * Times are milliseconds since 1970. Words are stored as their place in the list of the field (see
+ * Times are milliseconds since 1970. Enum values are stored as their place in the list of the field (see
  * `collections.ts`), so these lists only grow at their end.
  */
 

@@ -9,7 +9,7 @@ import { reportProgress } from '../../../gateway/service/commands/report-progres
 import { writeJournal } from '../../../gateway/service/commands/write-journal.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import { command, JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
-import { anything, count, document, flag, int32, int64, integer, list, object, optional, text, word } from '../shape.ts';
+import { anything, count, document, enumValue, flag, int32, int64, integer, list, object, optional, text } from '../shape.ts';
 
 const [someText, someMs, variables] = [optional(text), optional(int64), optional(document)];
 const failure = optional(object({ type: text, message: someText, code: someText }));
@@ -37,7 +37,7 @@ const newEntry = object({
   restart: optional(object({ variables })),
 });
 const journalBody = object({ jobLeaseToken: text, known: optional(count), entries: optional(list(newEntry)), park: optional(flag) });
-const settledEntry = object({ kind: word(ENTRY_KINDS), name: text, occurrence: count, value, failure });
+const settledEntry = object({ kind: enumValue(ENTRY_KINDS), name: text, occurrence: count, value, failure });
 
 function entryToWire({ name, occurrence = 1, ...kinds }: ReturnType<typeof newEntry.read>): NewEntry {
   if (Object.values(kinds).filter((kind) => kind !== undefined).length !== 1)
@@ -92,7 +92,7 @@ export const attemptOperations: readonly Operation[] = [
     body: object({
       jobLeaseToken: text,
       progress: optional(object({ done: int64, of: optional(int64), message: someText })),
-      lines: optional(list(object({ level: optional(word(LOG_LEVELS)), message: text, ageMs: someMs }))),
+      lines: optional(list(object({ level: optional(enumValue(LOG_LEVELS)), message: text, ageMs: someMs }))),
       offset: optional(count),
     }),
     request: ({ jobLeaseToken: leaseToken, progress, lines = [], offset }, { jobKey = 0n }) => ({

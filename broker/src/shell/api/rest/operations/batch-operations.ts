@@ -24,7 +24,7 @@ import {
 } from '../operation.ts';
 import { ask, asker, read, search } from '../queries/ask.ts';
 import { get } from '../queries/get.ts';
-import { anything, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
+import { anything, document, enumValue, flag, integer, key, list, object, optional, type Shape, text } from '../shape.ts';
 import { withUniqueMembers } from '../unique-members.ts';
 import { batchFilter } from './batch-filter.ts';
 import { migrationChecks, operationReference } from './common-members.ts';
@@ -70,7 +70,7 @@ function headersOf({ positions }: WrittenBatch): Readonly<Record<string, string>
   return { [POSITION_HEADER]: positions.map(({ partitionId, position }) => `${partitionId}=${position}`).join(',') };
 }
 
-const created = object({ batchOperationKey: key, batchOperationType: word(BATCH_OPERATION_TYPES) });
+const created = object({ batchOperationKey: key, batchOperationType: enumValue(BATCH_OPERATION_TYPES) });
 
 /** Describes one of Camunda's calls that act on the instances of a filter. */
 function forInstances<Body extends { readonly filter: string }>(
@@ -263,7 +263,7 @@ export const batchOperations: readonly Operation[] = [
 const MOVE_MEMBERS = ['sourceClusterId', 'targetClusterId', 'allowsSignals', 'isDryRun', 'withMessages'] as const;
 
 const ownBody = object({
-  type: word(BATCH_OPERATION_TYPES),
+  type: enumValue(BATCH_OPERATION_TYPES),
   instances: optional(document),
   incidents: optional(document),
   /** Exactly these. */

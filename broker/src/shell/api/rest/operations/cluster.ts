@@ -6,12 +6,12 @@ import { DEFAULT_TENANT } from '../../../gateway/service/requests/request-fields
 import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { actorOf, type Operation, type RestReply, type RestRequest, readBody, requesterOf, writeJson } from '../operation.ts';
-import { document, flag, integer, list, nullable, object, text, word } from '../shape.ts';
+import { document, enumValue, flag, integer, list, nullable, object, text } from '../shape.ts';
 
 const partition = object({
   partitionId: integer,
-  role: word(['leader', 'follower', 'inactive']),
-  health: word(['healthy', 'unhealthy', 'dead']),
+  role: enumValue(['leader', 'follower', 'inactive']),
+  health: enumValue(['healthy', 'unhealthy', 'dead']),
   state: text,
 });
 

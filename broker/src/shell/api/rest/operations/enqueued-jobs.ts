@@ -10,7 +10,7 @@ import { receivedRefusal } from '../../../gateway/service/requests/status-detail
 import { POSITION_HEADER, positionText } from '../../http/position-header.ts';
 import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
-import { date, document, flag, integer, key, list, object, optional, text, word } from '../shape.ts';
+import { date, document, enumValue, flag, integer, key, list, object, optional, text } from '../shape.ts';
 import { tenantId } from './common-members.ts';
 import { endMembers, endToWire } from './run-options.ts';
 
@@ -46,7 +46,7 @@ const job = object({
   ...startMembers,
   requestId: optional(text),
   lastingRequest: optional(flag),
-  ifExists: optional(word(IF_EXISTS)),
+  ifExists: optional(enumValue(IF_EXISTS)),
   debounceMs: number,
   debounceMaxMs: number,
 });
@@ -58,7 +58,7 @@ const item = object({
 });
 const outcome = object({
   processInstanceKey: key,
-  state: word(STATES),
+  state: enumValue(STATES),
   result: optional(document),
   failure: optional(text),
   incident: optional(object({ incidentKey: key, processInstanceKey: key, elementId: text, errorType: text, errorMessage: text })),

@@ -7,7 +7,7 @@ import { fleetWarnings } from '../../../gateway/service/admin/fleet-warnings.ts'
 import type { FleetService } from '../../../gateway/service/context/fleet-service.ts';
 import { accepted, invalidRequest, RequestError } from '../../http/problem-document.ts';
 import { type Operation, type RestContext, type RestRequest, readBody, requesterOf, writeJson } from '../operation.ts';
-import { flag, integer, list, nullable, object, optional, type Shape, text, word } from '../shape.ts';
+import { enumValue, flag, integer, list, nullable, object, optional, type Shape, text } from '../shape.ts';
 
 /** Larger numbers do not fit the contract. */
 const INT32_MAX = 2 ** 31 - 1;
@@ -23,7 +23,7 @@ const fleet: Shape<FleetJson> = object({
       addresses: list(text),
       site: text,
       weight: integer,
-      state: word(['joining', 'active', 'draining', 'lost']),
+      state: enumValue(['joining', 'active', 'draining', 'lost']),
       foreign: flag,
       reachable: nullable(flag),
       restored: flag,

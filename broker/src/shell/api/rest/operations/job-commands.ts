@@ -22,7 +22,7 @@ import {
   readBody,
   writeJson,
 } from '../operation.ts';
-import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';
+import { document, enumValue, flag, integer, key, list, nullable, object, optional, text } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';
 
 const activationBody = object({
@@ -33,7 +33,7 @@ const activationBody = object({
   fetchVariable: optional(list(text)),
   requestTimeout: optional(integer),
   tenantIds: optional(list(text)),
-  tenantFilter: optional(word(['PROVIDED', 'ASSIGNED'])),
+  tenantFilter: optional(enumValue(['PROVIDED', 'ASSIGNED'])),
   withLease: optional(flag),
 });
 
@@ -58,8 +58,8 @@ const activatedJob = object({
   processInstanceKey: key,
   processDefinitionKey: key,
   elementInstanceKey: key,
-  kind: word(JOB_KINDS),
-  listenerEventType: word(LISTENER_EVENT_TYPES),
+  kind: enumValue(JOB_KINDS),
+  listenerEventType: enumValue(LISTENER_EVENT_TYPES),
   userTask: nullable(
     object({
       action: text,

@@ -12,7 +12,7 @@ import { migrateProcessInstance } from '../../../gateway/service/commands/migrat
 import { modifyProcessInstance } from '../../../gateway/service/commands/modify-process-instance.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import { command, JsonText, type Operation, positionHeaders, readBody, requesterOf, runRpc, writeJson } from '../operation.ts';
-import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';
+import { document, enumValue, flag, integer, key, list, nullable, object, optional, text } from '../shape.ts';
 import { migrationChecks, operationReference, referenceOf, tenantId } from './common-members.ts';
 
 const createBody = object({
@@ -21,7 +21,7 @@ const createBody = object({
   processDefinitionVersion: optional(integer),
   variables: optional(document),
   startInstructions: optional(list(object({ elementId: text }))),
-  runtimeInstructions: optional(list(object({ type: optional(word(['TERMINATE_PROCESS_INSTANCE'])), afterElementId: text }))),
+  runtimeInstructions: optional(list(object({ type: optional(enumValue(['TERMINATE_PROCESS_INSTANCE'])), afterElementId: text }))),
   tenantId,
   operationReference,
   awaitCompletion: optional(flag),
@@ -108,7 +108,7 @@ const modifyBody = object({
         }),
         targetElementId: text,
         ancestorScopeInstruction: optional(
-          object({ ancestorScopeType: word(['DIRECT', 'INFERRED', 'SOURCEPARENT']), ancestorElementInstanceKey: optional(key) }),
+          object({ ancestorScopeType: enumValue(['DIRECT', 'INFERRED', 'SOURCEPARENT']), ancestorElementInstanceKey: optional(key) }),
         ),
         variableInstructions,
       }),

@@ -1,10 +1,10 @@
 /** The options for the end of a run, which enqueued jobs and schedules share. */
 import type { JobOptions } from '@millrace/proto/v1/jobs';
 import { EDITION } from '../../../../core/protocol/values/job-options.ts';
-import { integer, optional, word } from '../shape.ts';
+import { enumValue, integer, optional } from '../shape.ts';
 
 export const endMembers = {
-  onExhausted: optional(word(['fail', 'incident'])),
+  onExhausted: optional(enumValue(['fail', 'incident'])),
   keepCompletedMs: optional(integer),
   keepFailedMs: optional(integer),
 };

@@ -25,7 +25,7 @@ import { watchRuns } from '../../../gateway/service/runs/watch-runs.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { cursorOf, EVENT_STREAM, eventStream } from '../event-stream.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
-import { date, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
+import { date, document, enumValue, flag, integer, key, list, object, optional, type Shape, text } from '../shape.ts';
 import { withUniqueMembers } from '../unique-members.ts';
 import { requestOf, startMembers } from './enqueued-jobs.ts';
 
@@ -40,7 +40,7 @@ const ref = object(named);
 const filter = optional(
   object({
     types: optional(list(text)),
-    states: optional(list(word(STATES))),
+    states: optional(list(enumValue(STATES))),
     tags: optional(list(text)),
     queue: someText,
     before: someDate,
@@ -52,7 +52,7 @@ const run = object({
   type: text,
   id: someText,
   tenantId: text,
-  state: word(STATES),
+  state: enumValue(STATES),
   attempt: integer,
   tags: list(text),
   sequence: someText,
@@ -191,7 +191,7 @@ export const runOperations: readonly Operation[] = [
     query: { key: key.schema, type: text.schema, id: text.schema, sequence: text.schema, tenantId: text.schema, after: text.schema },
     answer: object({
       cursor: text,
-      kind: word(KINDS),
+      kind: enumValue(KINDS),
       name: text,
       data: document,
       step: someText,
@@ -243,7 +243,9 @@ export const runOperations: readonly Operation[] = [
       summary: 'Offers a run now, or resumes a failed one. With ifStates, a completed or canceled one starts over.',
       answer: object({ run }).schema,
     },
-    withoutEmptyConditions(object({ ...named, fromStep: someText, input: optional(document), ifStates: optional(list(word(STATES))) })),
+    withoutEmptyConditions(
+      object({ ...named, fromStep: someText, input: optional(document), ifStates: optional(list(enumValue(STATES))) }),
+    ),
     async ({ fromStep = '', input, ifStates = [], ...body }, ...call) => ({
       run: runToJson(accepted(await retryRunWith({ ref: refOf(body), fromStep, input, ifStates: ifStates.map(stateOf) }, ...call)).run),
     }),

@@ -4,7 +4,7 @@ import { listSchedules } from '../../../gateway/service/schedules/list-schedules
 import * as commands from '../../../gateway/service/schedules/schedule-commands.ts';
 import { accepted } from '../../http/problem-document.ts';
 import { command, JsonText, type Operation, readBody, requesterOf, runRpc, writeJson } from '../operation.ts';
-import { date, document, flag, integer, key, list, object, optional, text, word } from '../shape.ts';
+import { date, document, enumValue, flag, integer, key, list, object, optional, text } from '../shape.ts';
 import { endMembers, endToWire, jobOptionsToJson } from './run-options.ts';
 
 /** In the order of the contract. Its enums for settings begin with a value for the default. */
@@ -28,8 +28,8 @@ const settings = {
   timeZone: someText,
   everyMs: someInteger,
   variables: optional(document),
-  overlap: optional(word(OVERLAPS)),
-  missed: optional(word(MISSED)),
+  overlap: optional(enumValue(OVERLAPS)),
+  missed: optional(enumValue(MISSED)),
   jitterMs: someInteger,
   startAt: optional(date),
   endAt: optional(date),
@@ -37,7 +37,7 @@ const settings = {
 };
 const run = { scheduledAt: date, processInstanceKey: optional(key) };
 const lastRun = optional(
-  object({ ...run, state: word(STATES), error: someText, failedAttempts: someInteger, endedAsFailed: optional(flag) }),
+  object({ ...run, state: enumValue(STATES), error: someText, failedAttempts: someInteger, endedAsFailed: optional(flag) }),
 );
 const schedule = object({
   ...named,

@@ -277,14 +277,14 @@ const SCHEMAS: Readonly<Record<ItemField<unknown>['kind'], Schema>> = {
   integer: { type: 'integer', format: 'int64' },
   date: { type: 'string', format: 'date-time' },
   flag: { type: 'boolean' },
-  word: { type: 'string' },
+  enum: { type: 'string' },
   list: { type: 'array', items: { type: 'string' } },
   map: { type: 'object', additionalProperties: { type: 'string' } },
   json: { type: 'string', description: 'JSON text' },
 };
 
-function fieldSchema({ kind, words, isNullable }: ItemField<unknown>): Schema {
-  const schema = words.length > 0 ? { ...SCHEMAS[kind], enum: isNullable ? [...words, null] : words } : SCHEMAS[kind];
+function fieldSchema({ kind, enumValues, isNullable }: ItemField<unknown>): Schema {
+  const schema = enumValues.length > 0 ? { ...SCHEMAS[kind], enum: isNullable ? [...enumValues, null] : enumValues } : SCHEMAS[kind];
   return isNullable ? { ...schema, type: [schema['type'], 'null'] } : schema;
 }
 

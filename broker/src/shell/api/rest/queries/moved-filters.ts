@@ -129,9 +129,9 @@ function selection(field: string, values: readonly unknown[], filter: LooseFilte
   if (collection === 'processInstances') return { keys: all, unended: { movedToKey: { $exists: false } } };
   const [ended, movedAt] = [ENDED_BY_MOVE[collection], [...new Set(trails.flatMap((trail) => trail.movedAt))]];
   if (ended === undefined || movedAt.length === 0) return { keys: all };
-  const [state, word] = ended.state;
+  const [state, enumValue] = ended.state;
   return {
     keys: all,
-    unended: { $or: [{ [field]: { $in: present } }, { [state]: { $neq: word } }, { [ended.time]: { $notIn: movedAt } }] },
+    unended: { $or: [{ [field]: { $in: present } }, { [state]: { $neq: enumValue } }, { [ended.time]: { $notIn: movedAt } }] },
   };
 }

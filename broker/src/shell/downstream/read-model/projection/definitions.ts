@@ -26,7 +26,7 @@ function writeFile(tables: Tables, key: number, { resourceName, resource, tenant
   tables.addChecksum('file', 'content', key, resource);
 }
 
-const STATES = collections.processDefinitions.state.words;
+const STATES = collections.processDefinitions.state.enumValues;
 
 export const processes: Projection<'PROCESS'> = {
   CREATED(tables, { key, value, timestampMs }) {
@@ -131,10 +131,10 @@ function evaluated(
       decision_id: decision.decisionId,
       name: decision.decisionName,
       version: decision.decisionVersion,
-      type: decisionDefinitionType.words.indexOf(decision.decisionType),
+      type: decisionDefinitionType.enumValues.indexOf(decision.decisionType),
       requirements: keyOrNull(value.decisionRequirementsKey),
       root_decision: value.decisionKey,
-      state: evaluationState.words.indexOf(hasFailed ? 'FAILED' : 'EVALUATED'),
+      state: evaluationState.enumValues.indexOf(hasFailed ? 'FAILED' : 'EVALUATED'),
       evaluated: timestampMs,
       failure: hasFailed ? value.evaluationFailureMessage : null,
       result: decision.decisionOutput,

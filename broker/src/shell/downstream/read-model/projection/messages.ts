@@ -32,7 +32,7 @@ export const messages: Projection<'MESSAGE'> = {
   },
 };
 
-const STATES = collections.messageSubscriptions.messageSubscriptionState.words;
+const STATES = collections.messageSubscriptions.messageSubscriptionState.enumValues;
 
 /**
  * The subscription of an element instance, on the partition of the instance. It has the definition

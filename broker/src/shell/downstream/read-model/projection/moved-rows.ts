@@ -8,7 +8,7 @@ import type { ElementCounts } from './element-counts.ts';
 
 const TERMINATED = INSTANCE_STATES.indexOf('TERMINATED');
 const BODY = ELEMENT_TYPES.indexOf('MULTI_INSTANCE_BODY');
-const DELETED = collections.messageSubscriptions.messageSubscriptionState.words.indexOf('DELETED');
+const DELETED = collections.messageSubscriptions.messageSubscriptionState.enumValues.indexOf('DELETED');
 
 /**
  * How the open rows of an instance end with it: table, changes, column of the time, and what is open. The conditions are written so

@@ -48,9 +48,10 @@ export function testSql(context: FilterContext, field: NamedField, sql: string, 
     const isAmong = joined('OR', [amongSql(context, field, sql, values), isNull]);
     return test.operator === '$in' ? isAmong : not(isAmong);
   }
-  const { kind, words } = field.field;
+  const { kind, enumValues } = field.field;
   if (kind === 'flag') return invalid(`${field.name} cannot have the operator '${test.operator}': use true or false`);
-  const named = kind === 'word' ? `CASE ${sql} ${words.map((word, index) => `WHEN ${index} THEN '${word}'`).join(' ')} END` : sql;
+  const named =
+    kind === 'enum' ? `CASE ${sql} ${enumValues.map((enumValue, index) => `WHEN ${index} THEN '${enumValue}'`).join(' ')} END` : sql;
   return test.operator === '$like' ? likeSql(context, field, named, test.text) : rangeSql(context, field, named, test.operator, test.text);
 }
 
@@ -62,9 +63,9 @@ function amongSql({ dialect, numbers }: FilterContext, field: NamedField, sql: s
     stored.add(one);
   }
   const { kind } = field.field;
-  if (kind !== 'word' && kind !== 'flag') return among(dialect, sql, [...stored]);
+  if (kind !== 'enum' && kind !== 'flag') return among(dialect, sql, [...stored]);
   // These are part of the text, because an index of some rows is used only then.
-  const textOf = (one: string | number): string => (kind === 'word' ? `${sql} = ${one}` : one === 1 ? sql : `NOT (${sql})`);
+  const textOf = (one: string | number): string => (kind === 'enum' ? `${sql} = ${one}` : one === 1 ? sql : `NOT (${sql})`);
   return joined(
     'OR',
     [...stored].map((one) => ({ text: textOf(one), parameters: [] })),
@@ -76,14 +77,14 @@ function likeSql({ dialect, numbers }: FilterContext, field: NamedField, sql: st
   if (kind === 'date') return invalid(`${field.name} cannot have the operator '$like': use $gte and $lt with dates`);
   if (kind === 'key' && !REMOTE_KEYS.has(field.name))
     return dialect.like(`(${sql} + ${BigInt(ownerOf(field, numbers)) << COUNTER_BITS})`, pattern);
-  return dialect.like(sql, kind === 'word' ? pattern.toUpperCase() : pattern);
+  return dialect.like(sql, kind === 'enum' ? pattern.toUpperCase() : pattern);
 }
 
 function rangeSql({ dialect, numbers }: FilterContext, field: NamedField, sql: string, operator: RangeOperator, text: string): Result {
   const stored = toStored(field, text, numbers);
   if (isProblem<QueryProblem>(stored)) return stored;
   const symbol = RANGES[operator];
-  if (field.field.kind === 'word') return { text: `${dialect.bytewise(sql)} ${symbol} ?`, parameters: [text.toUpperCase()] };
+  if (field.field.kind === 'enum') return { text: `${dialect.bytewise(sql)} ${symbol} ?`, parameters: [text.toUpperCase()] };
   if (REMOTE_KEYS.has(field.name))
     return { text: `${paddedKey(sql)} ${symbol} ${paddedKey('CAST(? AS TEXT)')}`, parameters: [stored, stored] };
   return { text: `${typeof stored === 'string' ? dialect.bytewise(sql) : sql} ${symbol} ?`, parameters: [stored] };

@@ -78,7 +78,7 @@ export function* runs(_numbers: PartitionNumbers, { filter }: About<'runs'>, con
   }));
 }
 
-const DELETED = collections.messageSubscriptions.messageSubscriptionState.words.indexOf('DELETED');
+const DELETED = collections.messageSubscriptions.messageSubscriptionState.enumValues.indexOf('DELETED');
 
 export function* messageSubscriptions(
   numbers: PartitionNumbers,

@@ -94,9 +94,10 @@ function ofSequences({ like }: Dialect, { businessId }: LooseFilter): Candidates
 
 /** Undefined unless the filter lists states. */
 function statesOf({ state }: LooseFilter): readonly (typeof STATES)[RunState][] | undefined {
-  const words = [isObject(state) ? state['$in'] : state].flat();
-  if (words.length === 0 || !words.every((word) => typeof word === 'string' && Object.hasOwn(STATES, word))) return undefined;
-  return [...new Set(words)].map((word) => STATES[word as RunState]);
+  const enumValues = [isObject(state) ? state['$in'] : state].flat();
+  if (enumValues.length === 0 || !enumValues.every((enumValue) => typeof enumValue === 'string' && Object.hasOwn(STATES, enumValue)))
+    return undefined;
+  return [...new Set(enumValues)].map((enumValue) => STATES[enumValue as RunState]);
 }
 
 function ofStates(filter: LooseFilter): Candidates {

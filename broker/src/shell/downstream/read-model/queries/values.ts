@@ -57,7 +57,7 @@ export function ownerOf({ name }: NamedField, numbers: PartitionNumbers): number
  * that are stored.
  */
 export function toStored(field: NamedField, value: unknown, numbers: PartitionNumbers): string | number | QueryProblem {
-  const { kind, words, unusedWords } = field.field;
+  const { kind, enumValues, unusedValues } = field.field;
   const text = String(value);
   const wrong = (remedy: string): QueryProblem => invalid(`${field.name} is compared with '${text.slice(0, SHOWN_MAX)}': use ${remedy}`);
   switch (kind) {
@@ -65,9 +65,9 @@ export function toStored(field: NamedField, value: unknown, numbers: PartitionNu
       return KEY_DIGITS.test(text) ? storedKey(field, BigInt(text), numbers) : wrong('a key in decimal digits');
     case 'date':
       return dateMs(text) ?? wrong('a date that exists, such as 2026-01-31T08:00:00Z');
-    case 'word': {
-      const index = words.indexOf(text.toUpperCase());
-      return index >= 0 || unusedWords.includes(text.toUpperCase()) ? index : wrong(`one of ${words.join(', ')}`);
+    case 'enum': {
+      const index = enumValues.indexOf(text.toUpperCase());
+      return index >= 0 || unusedValues.includes(text.toUpperCase()) ? index : wrong(`one of ${enumValues.join(', ')}`);
     }
     case 'integer':
       return INTEGER.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : wrong('an integer');
@@ -86,7 +86,7 @@ function storedKey(field: NamedField, key: bigint, numbers: PartitionNumbers): s
 
 /** Returns the value of an item. */
 export function fromStored(field: NamedField, stored: SqlValue | undefined, numbers: PartitionNumbers): unknown {
-  const { kind, words, isNullable } = field.field;
+  const { kind, enumValues, isNullable } = field.field;
   if (stored === null || stored === undefined) {
     if (kind === 'list') return [];
     if (kind === 'map') return {};
@@ -95,7 +95,7 @@ export function fromStored(field: NamedField, stored: SqlValue | undefined, numb
   if (kind === 'key') return typeof stored === 'string' ? stored : String(wireKey(ownerOf(field, numbers), Number(stored)));
   if (kind === 'date') return new Date(Number(stored)).toISOString();
   if (kind === 'flag') return stored === 1;
-  if (kind === 'word') return words[Number(stored)] ?? words[0];
+  if (kind === 'enum') return enumValues[Number(stored)] ?? enumValues[0];
   if (kind === 'list' || kind === 'map') return JSON.parse(String(stored));
   return stored;
 }

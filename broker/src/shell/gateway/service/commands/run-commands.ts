@@ -16,7 +16,7 @@ import { operations } from '../operations/operations.ts';
 import { commandCodec } from '../requests/command-codec.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { checkedTenant } from '../requests/request-fields.ts';
-import { runOfView, stateWords, wholeRun } from './run-messages.ts';
+import { runOfView, stateNames, wholeRun } from './run-messages.ts';
 
 const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER', 'DELETE', 'SEAL', 'UNSEAL', 'SUPERSEDE'] as const;
 
@@ -30,10 +30,10 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     const { type, id, fromStep, requestId, isSequence, keepsId, idInSequence } = request;
     const intent = INTENTS.find((known) => known === request.intent);
     if (intent === undefined) return refuse(status.UNIMPLEMENTED, `this cluster does not know RUN ${request.intent}: upgrade it`);
-    const [tenantId, states] = [checkedTenant('Runs', request.tenantId, context), stateWords(request.states)];
+    const [tenantId, states] = [checkedTenant('Runs', request.tenantId, context), stateNames(request.states)];
     if (isProblem(tenantId)) return tenantId;
     if (isProblem(states)) return states;
-    const ifStates = stateWords(request.ifStates);
+    const ifStates = stateNames(request.ifStates);
     if (isProblem(ifStates)) return ifStates;
     const key = id === '' ? counterOfKey(request.processInstanceKey) : -1;
     const businessId = id || request.heldId;

@@ -14,11 +14,11 @@ const NO_FITTING_WORKER = 'no fitting worker';
 /** The states in which a retry changes a run that has not ended. */
 export const RETRIABLE: readonly RunState[] = [RunState.RUN_STATE_DELAYED, RunState.RUN_STATE_RETRYING, RunState.RUN_STATE_FAILED];
 
-/** The words of records for the states of a request. */
-export function stateWords(states: readonly RunState[]): readonly RunView['state'][] | Refusal {
-  const words = states.flatMap((state) => RUN_STATES[state - 1] ?? []);
-  return words.length === states.length
-    ? words
+/** The states of a request, as records name them. */
+export function stateNames(states: readonly RunState[]): readonly RunView['state'][] | Refusal {
+  const names = states.flatMap((state) => RUN_STATES[state - 1] ?? []);
+  return names.length === states.length
+    ? names
     : refuse(status.INVALID_ARGUMENT, `Expected states out of ${RUN_STATES.join(', ')}, but one is unknown`);
 }
 

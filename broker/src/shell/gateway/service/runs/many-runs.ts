@@ -13,7 +13,7 @@ import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import { FailedRuns, type KeptRun, runOfKept } from '../commands/failed-runs.ts';
 import { askEngine } from '../commands/run-commands.ts';
-import { RETRIABLE, runOfItem, stateWords } from '../commands/run-messages.ts';
+import { RETRIABLE, runOfItem, stateNames } from '../commands/run-messages.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
 import { type Operation, operations } from '../operations/operations.ts';
@@ -348,19 +348,19 @@ export function filterOf(
   context: ServiceContext,
 ): (Filter<'runs'> & { readonly tenantId: string }) | Refusal {
   const { types, states, tags, queue, beforeMs, tenantId: named } = given ?? NO_FILTER;
-  const [words, tenantId] = [stateWords(states), checkedTenant('Runs', named, context)];
-  if (isProblem(words)) return words;
+  const [names, tenantId] = [stateNames(states), checkedTenant('Runs', named, context)];
+  if (isProblem(names)) return names;
   if (isProblem(tenantId)) return tenantId;
   // An empty value is allowed, and matches no run.
   const problem = typesProblem(types) ?? queueProblem(queue || undefined) ?? runTagProblem(tags.map((tag) => tag || ' '));
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const refusal = context.repairs.refuseWithoutList?.();
   if (refusal !== undefined) return refusal;
-  const hasEnded = words.length === 0 || words.some((word) => word === 'COMPLETED' || word === 'FAILED' || word === 'CANCELED');
+  const hasEnded = names.length === 0 || names.some((name) => name === 'COMPLETED' || name === 'FAILED' || name === 'CANCELED');
   return {
     tenantId,
     processDefinitionId: { $in: types.map(jobProcessId) },
-    state: { $in: words },
+    state: { $in: names },
     tags,
     nextKey: { $exists: false },
     isEndUnknown: false,

@@ -12,7 +12,7 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import { FailedRuns, type KeptRun, runOfKept } from '../commands/failed-runs.ts';
 import { askEngine, freeHolder, journalByKey, type Target } from '../commands/run-commands.ts';
-import { reportsOf, runOfItem, stateWords } from '../commands/run-messages.ts';
+import { reportsOf, runOfItem, stateNames } from '../commands/run-messages.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import { type Requester, submitCommand } from '../context/submit.ts';
 import { NO_HISTORY } from '../dispatch/queries.ts';
@@ -147,11 +147,11 @@ export async function retryRunWith(
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.RetryRunWithResponse | Refusal> {
-  const [target, input, words] = [targetOf(ref, context), given === undefined ? given : checkedInput(given), stateWords(ifStates)];
+  const [target, input, names] = [targetOf(ref, context), given === undefined ? given : checkedInput(given), stateNames(ifStates)];
   if (isProblem(target)) return target;
   if (isProblem<Refusal>(input)) return input;
-  if (isProblem(words)) return words;
-  const intent = input === undefined && words.length === 0 ? 'RETRY' : 'RETRY_WITH';
+  if (isProblem(names)) return names;
+  const intent = input === undefined && names.length === 0 ? 'RETRY' : 'RETRY_WITH';
   const reached = await reach(intent, { ...target, fromStep, input: input ?? '', ifStates }, context, requester);
   const isOpen = isProblem(reached) ? reached.code === status.FAILED_PRECONDITION : reached.open !== undefined;
   const unlinked = isOpen && target.id && target.sequence === undefined ? await linkOpenRetry(target, context, requester) : undefined;
@@ -161,10 +161,10 @@ export async function retryRunWith(
   if (open !== undefined) return { run: await changedRun(open, whole, context, requester) };
   const old = ended === undefined ? kept && runOfKept(kept) : runOfItem(ended);
   if (old === undefined) return NO_RUN_TO_RETRY;
-  const unfit = refuseRetry(ended?.state ?? 'FAILED', words);
+  const unfit = refuseRetry(ended?.state ?? 'FAILED', names);
   if (unfit !== undefined) return refuse(status.FAILED_PRECONDITION, unfit.problem);
   const isMeant = fromStep !== '' || input !== undefined;
-  const unasked = isMeant ? undefined : await refuseRepetition(old, ended, words.length > 0, context, requester);
+  const unasked = isMeant ? undefined : await refuseRepetition(old, ended, names.length > 0, context, requester);
   const key = unasked ?? (await restart(old, ended, { fromStep, input }, context, requester));
   return isProblem(key) ? key : { run: await restartedRun(key, old, context, requester) };
 }

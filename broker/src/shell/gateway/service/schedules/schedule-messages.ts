@@ -1,4 +1,4 @@
-/** Converts schedules between the contract and records. The enums of the contract have the order of the records' words. */
+/** Converts schedules between the contract and records. The enums of the contract have the order of those of the records. */
 
 import * as wire from '@millrace/proto/v1/schedules';
 import { misleadingSteps } from '../../../../core/model/time/cron.ts';
