@@ -12,7 +12,7 @@ import { BatchWriter } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { expandRecord } from '../../../broker/src/core/protocol/expand-record.ts';
 import { jobResource, SEQUENCE_PREFIX } from '../../../broker/src/core/protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
-import { messageOfHold } from '../../../broker/src/core/protocol/legacy-holds.ts';
+import { messageOfReservation } from '../../../broker/src/core/protocol/legacy-reservations.ts';
 import { partitionOfMessage } from '../../../broker/src/core/protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { hashOf, ownerOf, type RoutingKeyHolders } from '../../../broker/src/core/protocol/routing-key-owner.ts';
@@ -57,7 +57,7 @@ class Partitions extends EngineCluster {
     return this.run(partitionId, { valueType, intent, key, value: valueTypes[valueType].codec.complete(value) } as AnyCommand);
   }
 
-  /** Goes on with the log that an old release would have written, which has holds as messages. */
+  /** Goes on with the log that an old release would have written, which has reservations as messages. */
   useOldLog(): void {
     const old = this.records.map(({ partitionId, record }) => {
       if (record.valueType === 'PARTITION') return { partitionId, record: { ...record, value: { ...record.value, level: 4 } } };
@@ -73,7 +73,7 @@ class Partitions extends EngineCluster {
     return runOf(this.give(at, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', creation(id, options, requestId)), at);
   }
 
-  /** Only the hold remembers such a run. */
+  /** Only the reservation remembers such a run. */
   ended(id: string, options: Partial<JobOptions> = {}, requestId = ''): Run {
     const run = this.enqueue(id, options, requestId);
     this.end(run);
@@ -133,7 +133,7 @@ describe('the migration', () => {
     expect(cluster.count('RUN_ID', 'MIGRATED')).toBe(2);
   });
 
-  test('keeps the time that each hold has left, also of one that changes before its turn', () => {
+  test('keeps the time that each reservation has left, also of one that changes before its turn', () => {
     const cluster = new Partitions(1);
     const options = { keepIdMs: 2 * HOUR_SECONDS * 1_000 };
     const [early, late, open] = [cluster.ended('early', options), cluster.enqueue('late', options), cluster.enqueue('open', options)];
@@ -268,7 +268,7 @@ function twoClusters() {
 }
 
 describe('a drain', () => {
-  test('moves the holds with their requests, and the end of a run finds its hold', () => {
+  test('moves the reservations with their requests, and the end of a run finds its reservation', () => {
     const fleet = twoClusters();
     const ids = idsOf(6);
     const first = ids.map((id) => fleet.enqueue(0, creation(id, {}, `call\n${id}`)));
@@ -279,14 +279,14 @@ describe('a drain', () => {
     fleet.pass(23 * HOUR_SECONDS);
     expect(ids.map((id) => fleet.enqueue(1, creation(id)))).toEqual(repeatsOf(first));
     const { runIds } = fleet.engine(1).state;
-    const hold = runIds.get(runIds.keyOf({ tenantId: '<default>', idScope: 'job.mail', businessId: ids[0] ?? '' }));
-    expect(hold && messageOfHold(hold).claim).toBe('THROWN');
+    const reservation = runIds.get(runIds.keyOf({ tenantId: '<default>', idScope: 'job.mail', businessId: ids[0] ?? '' }));
+    expect(reservation && messageOfReservation(reservation).claim).toBe('THROWN');
     fleet.pass(2 * HOUR_SECONDS);
     expect(fleet.used).toEqual([0, 0]);
     fleet.checkReplay();
   });
 
-  test('tells the hold of a run that joins its sequence, and holds up no delivery', () => {
+  test('tells the reservation of a run that joins its sequence, and holds up no delivery', () => {
     const fleet = twoClusters();
     const value = creation('a', { ifExists: 'AFTER', keepIdMs: 0 });
     const { runKey } = fleet.enqueue(0, value);
@@ -294,8 +294,8 @@ describe('a drain', () => {
     const joined = fleet.enqueue(0, { ...value, claim: 'IF_HELD', era: fleet.list.era });
     fleet.pass(2);
     const { runIds } = fleet.engine(1).state;
-    const hold = runIds.get(runIds.keyOf({ tenantId: '<default>', idScope: 'job.mail', businessId: 'a' }));
-    expect([hold, fleet.keysIn('fleet-deliveries')]).toMatchObject([{ runKey, latestKey: joined.runKey }, []]);
+    const reservation = runIds.get(runIds.keyOf({ tenantId: '<default>', idScope: 'job.mail', businessId: 'a' }));
+    expect([reservation, fleet.keysIn('fleet-deliveries')]).toMatchObject([{ runKey, latestKey: joined.runKey }, []]);
     for (const key of fleet.keysIn('jobs')) fleet.to(key, 'JOB', 'COMPLETE');
     fleet.pass(2);
     expect(fleet.used).toEqual([0, 0]);

@@ -1,8 +1,8 @@
-/** Expands the events of plain runs to those of an ordinary process instance, and shows those of holds as those of messages. */
+/** Expands the events of plain runs to those of an ordinary process instance, and shows those of id reservations as those of messages. */
 
 import { documentMembers, type Member } from './document.ts';
 import { RESULT_VARIABLE } from './job-definition.ts';
-import { MESSAGE_INTENTS, messageOfHold } from './legacy-holds.ts';
+import { MESSAGE_INTENTS, messageOfReservation } from './legacy-reservations.ts';
 import type { AnyRecord, RecordOf } from './record.ts';
 import type { Intent, Value, ValueTypeName } from './value-types.ts';
 import { processInstance } from './values/process-instance.ts';
@@ -23,7 +23,7 @@ export function positionCountOf(record: AnyRecord): number {
 /** The records that users see of a record of the log: one for each of its positions. */
 export function expandRecord(record: AnyRecord): readonly AnyRecord[] {
   if (record.valueType === 'RUN_ID' && (record.intent === 'HELD' || record.intent === 'RELEASED'))
-    return [{ ...record, valueType: 'MESSAGE', intent: MESSAGE_INTENTS[record.intent], value: messageOfHold(record.value.hold) }];
+    return [{ ...record, valueType: 'MESSAGE', intent: MESSAGE_INTENTS[record.intent], value: messageOfReservation(record.value.hold) }];
   if (record.valueType !== 'PLAIN_RUN') return [record];
   const events: AnyRecord[] = [];
   const add: Add = (valueType, intent, key, value) =>

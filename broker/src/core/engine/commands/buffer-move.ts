@@ -1,6 +1,6 @@
 /**
- * Moves the buffered messages and the holds of a draining cluster to the owners of their routing keys. A message stays in the buffer, for
- * no process, until the owner has it. So one of the two clusters always refuses its id.
+ * Moves the buffered messages and the reservations of a draining cluster to the owners of their routing keys. A message stays in the
+ * buffer, for no process, until the owner has it. So one of the two clusters always refuses its id.
  */
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -11,7 +11,7 @@ import { isDraining, processesStartedBy } from '../routing/claims.ts';
 import { isEarly, timeToSend } from '../routing/early-messages.ts';
 import { dispatchMessage } from '../routing/fleet-deliveries.ts';
 import { decides } from '../routing/routing.ts';
-import { moveHold } from '../runs/reservations.ts';
+import { moveReservation } from '../runs/reservations.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { groupOf, type MessageRow } from '../state/messages.ts';
 
@@ -43,8 +43,8 @@ function hasRoom(p: Processing): boolean {
 
 /** Returns whether the next one of its group may follow. */
 function move(p: Processing, key: number): boolean {
-  const hold = p.state.runIds.table.get(key)?.value;
-  if (hold !== undefined) moveHold(p, key, hold);
+  const reservation = p.state.runIds.table.get(key)?.value;
+  if (reservation !== undefined) moveReservation(p, key, reservation);
   const row = p.state.messages.get(key);
   // Without a time to live, it is only for subscriptions of this partition.
   if (row === undefined || (row.value.timeToLive <= 0 && !isEarly(row.value))) return false;

@@ -1,7 +1,7 @@
 /** Processors of LINKED_CLUSTER and FLEET_DELIVERY. Each delivery may come twice or late. */
 
 import { counterOfKey } from '../../protocol/key.ts';
-import { holdOfDelivery } from '../../protocol/legacy-holds.ts';
+import { reservationOfDelivery } from '../../protocol/legacy-reservations.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { ownerOf } from '../../protocol/routing-key-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
@@ -23,7 +23,7 @@ import { clusterIdOf } from '../routing/membership.ts';
 import { isOfPairing } from '../routing/pairing.ts';
 import { takesHere } from '../routing/places.ts';
 import { decides, partitionOf } from '../routing/routing.ts';
-import { changeHold, receiveHold } from '../runs/reservations.ts';
+import { changeReservation, receiveReservation } from '../runs/reservations.ts';
 import { bufferMoved, moveBuffer } from './buffer-move.ts';
 import { bufferMessage } from './message.ts';
 
@@ -121,14 +121,14 @@ function arrive(p: Processing, delivery: Delivery): void {
   const message = valueTypes.MESSAGE.codec.complete({ ...draft, ...sentTimes(p, timeToLive) });
   if (delivery.isFree)
     return takesHere(p, correlationKey) ? void bufferMessage(p, message) : dispatchMessage(p, { ...delivery, asked: [] });
-  const hold = holdOfDelivery(delivery);
-  if (!isMoved && (hold === undefined ? p.state.messages.hasId(message) : changeHold(p, hold))) return;
+  const reservation = reservationOfDelivery(delivery);
+  if (!isMoved && (reservation === undefined ? p.state.messages.hasId(message) : changeReservation(p, reservation))) return;
   const ownId = clusterIdOf(p.config);
   const era = p.state.fleet.list?.era ?? 0;
   const asked = { ...delivery, era, asked: [...(era === delivery.era ? delivery.asked : []), ownId] };
   if (!p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey) && nextClusterOf(p, asked) !== ownId)
     dispatchMessage(p, asked);
-  else if (hold !== undefined) receiveHold(p, { ...hold, hasArrived: true }, isMoved);
+  else if (reservation !== undefined) receiveReservation(p, { ...reservation, hasArrived: true }, isMoved);
   else if (isMoved) bufferMoved(p, message);
   else bufferMessage(p, message);
 }

@@ -1,7 +1,7 @@
 /** Processors of MESSAGE and MESSAGE_BATCH: publish messages and end their buffering. */
 
 import { counterOfKey } from '../../protocol/key.ts';
-import { holdOfMessage, isHeldId } from '../../protocol/legacy-holds.ts';
+import { hasReservationName, reservationOfMessage } from '../../protocol/legacy-reservations.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { EARLY_MS, LEAVING } from '../../protocol/values/message.ts';
@@ -56,9 +56,9 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
   }
   const elsewhere = redirectMessage(p, value.correlationKey);
   if (elsewhere !== undefined) return elsewhere;
-  // A message in the form of a hold would be migrated, and take the id from its run.
-  const hold = holdOfMessage(value);
-  if (p.state.messages.hasId(value) || (hold !== undefined && p.state.runIds.keyOf(hold) >= 0)) {
+  // A message in the form of a reservation would be migrated, and take the id from its run.
+  const reservation = reservationOfMessage(value);
+  if (p.state.messages.hasId(value) || (reservation !== undefined && p.state.runIds.keyOf(reservation) >= 0)) {
     return rejection(
       'ALREADY_EXISTS',
       `Expected to publish a new message with id '${value.messageId}', but a message with that id was already published`,
@@ -77,7 +77,7 @@ export function bufferMessage(p: Processing, value: Value<'MESSAGE'>): RecordOf<
   const { tenantId, onlyProcessId, correlationKey } = value;
   // Elements subscribe where a start lock is, and none waits for the id of a job.
   const mayStay =
-    takesHere(p, correlationKey) || isHeldId(value) || p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey);
+    takesHere(p, correlationKey) || hasReservationName(value) || p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey);
   if (!mayStay) return passOn(p, value);
   const key = p.nextKey();
   const timeToLive = waitsForTurn(p, { value, processIds: value.processIds }) ? TURN_MS_MAX : value.timeToLive;

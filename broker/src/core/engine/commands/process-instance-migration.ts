@@ -16,7 +16,7 @@ import { type MigrationPlan, planMigration, refuseMigration } from '../bpmn/migr
 import { contextOf, type ElementContext } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { waitsOrIsAwaited } from '../runs/sequences.ts';
-import { holdMigratedId, releaseBusinessId } from '../runs/stray-instances.ts';
+import { releaseBusinessId, reserveMigratedId } from '../runs/stray-instances.ts';
 
 /**
  * Most element instances of a migration. All are migrated in one step, so an instance with more is
@@ -53,7 +53,7 @@ function migrate(p: Processing, command: RecordOf<'PROCESS_INSTANCE_MIGRATION'>)
   if (source.bpmnProcessId !== definition.value.bpmnProcessId) {
     leaveLock(p, source);
     releaseBusinessId(p, processInstanceKey, creation);
-    holdMigratedId(p, processInstanceKey);
+    reserveMigratedId(p, processInstanceKey);
   }
   recheckAllJoins(p, processInstanceKey);
   deleteProcessWhenUnused(p, source.processDefinitionKey);

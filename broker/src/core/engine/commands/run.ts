@@ -25,7 +25,7 @@ import { dropFailedRun, linkRun, sealFailedRun, unsealFailedRun } from '../runs/
 import { retriedJournal } from '../runs/kept-children.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../runs/open-run.ts';
 import { endReferral, hasStayed, refer, referralOf } from '../runs/referrals.ts';
-import { creationWith, freeId, holderOf, isShared, markOver } from '../runs/reserved-ids.ts';
+import { creationWith, findReservation, freeId, isShared, markOver } from '../runs/reserved-ids.ts';
 import { refuseRetry } from '../runs/retry-conditions.ts';
 import { endRun } from '../runs/run-end.ts';
 import { enqueueAndSend, failedRecipient, failingRecipient, recipientAmong, sendTo, sendToFailed } from '../runs/send.ts';
@@ -116,20 +116,20 @@ function sequenceOf(asked: Asked, runKey = -1n): Value<'PROCESS_INSTANCE_CREATIO
 
 function referToHolder(p: Processing, asked: Asked): Rejection | undefined {
   const sequence = sequenceOf(asked);
-  const otherKey = referralOf(p, asked) ?? frozenOfSequence(p, sequence) ?? holderOf(p, sequence)?.latestKey;
+  const otherKey = referralOf(p, asked) ?? frozenOfSequence(p, sequence) ?? findReservation(p, sequence)?.latestKey;
   return otherKey === undefined ? notHere(p, asked) : refer(p, asked, otherKey);
 }
 
 function free(p: Processing, asked: Asked): Rejection | undefined {
-  const holder = holderOf(p, sequenceOf(asked));
-  const refused = holder === undefined ? notHere(p, asked) : redirectMessage(p, asked.businessId);
+  const reservation = findReservation(p, sequenceOf(asked));
+  const refused = reservation === undefined ? notHere(p, asked) : redirectMessage(p, asked.businessId);
   if (!endReferral(p, asked) && refused !== undefined) return refused;
-  const sequence = sequenceOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
+  const sequence = sequenceOf(asked, reservation?.latestKey === asked.otherKey ? reservation.runKey : asked.otherKey);
   const isFormerOwner = asked.claim === 'IF_HELD' || (asked.claim === 'IF_KNOWN' && !ownsRoutingKey(p, asked.businessId));
   // A run may have moved here since the gateway has looked for it.
   if (refused === undefined && (asked.idInSequence !== '' || !isShared(p, sequence))) {
     if (!asked.keepsId) freeId(p, sequence);
-    else if (holder !== undefined) markOver(p, holder, asked.otherKey, isFormerOwner);
+    else if (reservation !== undefined) markOver(p, reservation, asked.otherKey, isFormerOwner);
   }
   p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
   return undefined;
@@ -209,9 +209,9 @@ function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly Ope
 
 /** A completed run keeps its id beside a debounced one that is open. */
 function endedHolder(p: Processing, asked: Asked): bigint | undefined {
-  const holder = asked.businessId === '' ? undefined : holderOf(p, sequenceOf(asked));
-  return holder !== undefined && hasStayed(p, holder.latestKey) && !isShared(p, sequenceOf(asked, holder.runKey))
-    ? holder.runKey
+  const reservation = asked.businessId === '' ? undefined : findReservation(p, sequenceOf(asked));
+  return reservation !== undefined && hasStayed(p, reservation.latestKey) && !isShared(p, sequenceOf(asked, reservation.runKey))
+    ? reservation.runKey
     : undefined;
 }
 

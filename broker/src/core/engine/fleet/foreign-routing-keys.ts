@@ -4,7 +4,7 @@
  */
 
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
-import { isHeldId } from '../../protocol/legacy-holds.ts';
+import { hasReservationName } from '../../protocol/legacy-reservations.ts';
 import { isPlace } from '../../protocol/message-places.ts';
 import {
   type HashedRoutingKey,
@@ -106,7 +106,7 @@ function* heldRoutingKeys(state: State): Generator<ReadRoutingKey<RoutingKey>> {
 /** An offer can outlast its message, and a start lock draws the messages for its process. */
 function* keysOfMessages({ messages, messageSubscriptions, messageStarts }: State): Generator<ReadRoutingKey> {
   yield* pagedRoutingKeysOf(messages.paged, ({ value }) =>
-    isHeldId(value) || value.onlyProcessId === LEAVING ? '' : value.correlationKey,
+    hasReservationName(value) || value.onlyProcessId === LEAVING ? '' : value.correlationKey,
   );
   for (const key of messageSubscriptions.offers.keys())
     yield () => {

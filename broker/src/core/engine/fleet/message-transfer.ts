@@ -1,5 +1,5 @@
 /**
- * After a change of the routing, each partition sends the lasting requests, messages, holds of ids, subscriptions and locks of all
+ * After a change of the routing, each partition sends the lasting requests, messages, reservations of ids, subscriptions and locks of all
  * correlation keys that have left it to the partitions that they belong to now. For its instances, see `stray-instances.ts`.
  *
  * 1. The partition offers no further messages for these keys, and waits until all earlier offers are answered.
@@ -17,8 +17,8 @@ import type { Processing } from '../processing/processing.ts';
 import { repeatIgnored } from '../routing/fleet-deliveries.ts';
 import { isPairingOver } from '../routing/pairing.ts';
 import { askedBefore, completeRouting } from '../routing/routing.ts';
-import { writeHold } from '../runs/reservations.ts';
-import { holdOfInstance, isOfOwnInstance, STRAY_HOLDS_LEVEL } from '../runs/stray-instances.ts';
+import { writeReservation } from '../runs/reservations.ts';
+import { isOfOwnInstance, reservationOfInstance, STRAY_RESERVATIONS_LEVEL } from '../runs/stray-instances.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { type Place, STAGES } from '../state/message-transfers.ts';
@@ -43,7 +43,7 @@ export function beginTransfer(p: Processing): void {
   const { partitionId } = p.config;
   const { partitionCount, previousCount } = p.routing;
   const first = p.state.lastingRequests.table.size > 0 ? 'requests' : 'messages';
-  const until = stage(p.state.partition.level >= STRAY_HOLDS_LEVEL ? 'instances' : first);
+  const until = stage(p.state.partition.level >= STRAY_RESERVATIONS_LEVEL ? 'instances' : first);
   if (partitionId <= previousCount) p.emit('MESSAGE_TRANSFER', 'SENDING', -1, { partitionId, partitionCount, until });
 }
 
@@ -78,7 +78,7 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   p.emit('MESSAGE_TRANSFER', 'TAKEN', highest, { partitionId, partitionCount, number, lastKey, isLast });
   for (const { key, value } of content.requests) p.emit('LASTING_REQUEST', 'REMEMBERED', keyOffset + key, { answer: value });
   for (const { key, value } of content.messages) p.emitWhole('MESSAGE', 'PUBLISHED', keyOffset + key, value);
-  for (const { key, value } of content.holds) if (!isOfOwnInstance(p, value)) writeHold(p, 'HELD', keyOffset + key, value);
+  for (const { key, value } of content.holds) if (!isOfOwnInstance(p, value)) writeReservation(p, 'HELD', keyOffset + key, value);
   for (const { key, value, hasHeldOffer } of content.subscriptions) {
     if (!hasHeldOffer && isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
     p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', keyOffset + key, { ...value, variables: '{}' });
@@ -176,9 +176,13 @@ function add(
 ): void {
   const answer = table === STAGES.requests ? p.state.lastingRequests.table.get(key) : undefined;
   if (answer !== undefined) requests.push({ key, value: answer });
-  const hold =
-    table === STAGES.instances ? holdOfInstance(p, key) : table === STAGES.messages ? p.state.runIds.table.get(key)?.value : undefined;
-  if (hold !== undefined) holds.push({ key, value: hold });
+  const reservation =
+    table === STAGES.instances
+      ? reservationOfInstance(p, key)
+      : table === STAGES.messages
+        ? p.state.runIds.table.get(key)?.value
+        : undefined;
+  if (reservation !== undefined) holds.push({ key, value: reservation });
   const message = table === STAGES.messages ? p.state.messages.get(key) : undefined;
   const row = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
   if (message !== undefined)

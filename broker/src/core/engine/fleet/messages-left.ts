@@ -9,7 +9,7 @@ import { type RoutingKeySearch, searchRoutingKeysOfOthers, searchStrays } from '
 
 /** A broker of an earlier release reports no findings about places. */
 export interface MessagesReport extends Partial<PlaceFindings> {
-  /** Messages whose time to live has not ended, and holds of ids. */
+  /** Messages whose time to live has not ended, and reservations of ids. */
   readonly bufferedMessages: number;
   /** Signals, messages, offers, subscriptions and moves that another partition has not answered, and the schedules of a draining cluster. */
   readonly deliveries: number;

@@ -20,12 +20,12 @@ import { enqueueOnce } from './lasting-requests.ts';
 import { openRunsWith } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
 import { referralOf } from './referrals.ts';
-import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './reserved-ids.ts';
+import { findReservation, RESERVED_IDS, reserveId, reserveIdInSequence, shareReservation } from './reserved-ids.ts';
 import { endRun } from './run-end.ts';
 import { admitId } from './sequence-ids.ts';
 import { frozenOfSequence, isAway, joinsAway, sharedKeyOf } from './sequences.ts';
 import { jobDefinitionWithId, refuseQueue, startJob } from './start-job.ts';
-import { admit, heldElsewhere } from './taken-id.ts';
+import { admit, reservedElsewhere } from './taken-id.ts';
 
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
 type Creation = Command['value'];
@@ -37,7 +37,7 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   const { businessId: id, enqueued: options } = value;
   if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
   // Only the partition to which an earlier try was referred knows its answer.
-  if (id !== '' && command.key < 0 && referralOf(p, value) !== undefined) return heldElsewhere(value);
+  if (id !== '' && command.key < 0 && referralOf(p, value) !== undefined) return reservedElsewhere(value);
   const admission = id === '' ? 'free' : (admitId(p, value, command.key >= 0) ?? refuseWay(p, value, command.key) ?? admit(p, value));
   if (admission === 'answered') return undefined;
   if (isProblem(admission)) return admission;
@@ -54,7 +54,7 @@ function refuseWay(p: Processing, value: Creation, key: number): Rejection | und
   if (key < 0 || joinsAway(p, value)) return undefined;
   const frozen = frozenOfSequence(p, value);
   // The gateway waits for the move of the run whose key it has.
-  if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return heldElsewhere(value);
+  if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return reservedElsewhere(value);
   return rejection('NOT_FOUND', 'Expected an earlier run of the id or sequence that has not ended, but there is none');
 }
 
@@ -69,7 +69,7 @@ export function startHere(p: Processing, value: Creation, isBlocked: boolean): C
   return refused ?? full ?? start(p, value, isBlocked);
 }
 
-/** Only the successor of a run can start where its id does not belong, and then takes no hold of its own. */
+/** Only the successor of a run can start where its id does not belong, and then takes no reservation of its own. */
 export function start(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
@@ -77,43 +77,46 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
   const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
   if (crowded !== undefined) return crowded;
   const sharedKey = sharedKeyOf(p, value);
-  const holdsId =
-    id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || options.latestWins || holdsDebounced(p, value));
-  if ((holdsId || options.inSequence.id !== '') && !p.state.runIds.use.hasRoom(HELD_IDS, value.tenantId, 1))
+  const reservesId =
+    id !== '' &&
+    sharedKey === undefined &&
+    decides(p, id) &&
+    (options.debounceMs === 0 || options.latestWins || reservesDebounced(p, value));
+  if ((reservesId || options.inSequence.id !== '') && !p.state.runIds.use.hasRoom(RESERVED_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',
-      `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
+      `Expected at most ${RESERVED_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
     );
-  const keptUntilMs = options.debounceMs > 0 && (holdsId || sharedKey !== undefined) ? keptUntil(p, value, sharedKey) : -1;
+  const keptUntilMs = options.debounceMs > 0 && (reservesId || sharedKey !== undefined) ? keptUntil(p, value, sharedKey) : -1;
   const kept = keptUntilMs < 0 ? value : { ...value, enqueued: { ...options, keptUntilMs } };
-  return writeRun(p, kept, row.value, { sharedKey, holdsId, isBlocked });
+  return writeRun(p, kept, row.value, { sharedKey, reservesId, isBlocked });
 }
 
 /** When the `keepId` of the completed run ends from which a debounced run takes the id, also through other debounced ones. -1: of none. */
 function keptUntil(p: Processing, value: Creation, sharedKey: bigint | undefined): number {
   const { creations } = p.state;
-  const holder = holderOf(p, value);
+  const reservation = findReservation(p, value);
   const sequence = creations.runningWith(value).flatMap((key) => creations.get(key)?.value.enqueued ?? []);
-  const open = sequence.findLast(({ runKey }) => runKey === (sharedKey ?? holder?.runKey));
-  if (open !== undefined || holder === undefined) return open?.keptUntilMs ?? -1;
+  const open = sequence.findLast(({ runKey }) => runKey === (sharedKey ?? reservation?.runKey));
+  if (open !== undefined || reservation === undefined) return open?.keptUntilMs ?? -1;
   // The news of an end on another partition may be on its way, and the deadline still that of a running job.
-  return holder.isOver ? Math.min(holder.deadline, p.nowMs + value.enqueued.keepIdMs) : holder.deadline;
+  return reservation.isOver ? Math.min(reservation.deadline, p.nowMs + value.enqueued.keepIdMs) : reservation.deadline;
 }
 
-/** A debounced run holds its id only so that later calls find it. It does not cut short the `keepId` of another run. */
-function holdsDebounced(p: Processing, value: Creation): boolean {
+/** A debounced run reserves its id only so that later calls find it. It does not cut short the `keepId` of another run. */
+function reservesDebounced(p: Processing, value: Creation): boolean {
   const { creations } = p.state;
-  const [holder, last] = [holderOf(p, value), creations.get(creations.runningWith(value).at(-1) ?? -1)?.value.enqueued];
-  return holder === undefined || (last?.runKey === holder.runKey && last.debounceMs > 0);
+  const [reservation, last] = [findReservation(p, value), creations.get(creations.runningWith(value).at(-1) ?? -1)?.value.enqueued];
+  return reservation === undefined || (last?.runKey === reservation.runKey && last.debounceMs > 0);
 }
 
 interface Place {
   readonly sharedKey: bigint | undefined;
-  readonly holdsId: boolean;
+  readonly reservesId: boolean;
   readonly isBlocked: boolean;
 }
 
-function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, { sharedKey, holdsId, isBlocked }: Place): Command {
+function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, { sharedKey, reservesId, isBlocked }: Place): Command {
   const { businessId: id, enqueued: options } = value;
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = definition;
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
@@ -125,7 +128,7 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   created.processDefinitionKey = processDefinitionKey;
   created.version = version;
   created.variables = '{}';
-  if (holdsId || sharedKey !== undefined) {
+  if (reservesId || sharedKey !== undefined) {
     const held = jobOptions.copy(options);
     held.runKey = sharedKey ?? wireKey(p.config.partition, instance.processInstanceKey);
     created.enqueued = held;
@@ -139,10 +142,10 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   const continues = value.jobId !== '' || value.journal.length > 0;
   if (continues) Object.assign(created, { journal: [], checkpoint: '', output: [] });
   const event = p[plain ? 'composeWhole' : 'emitWhole']('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
-  if (holdsId) holdId(p, created);
+  if (reservesId) reserveId(p, created);
   else if (created.enqueued.runKey >= 0n && isAway(p, value))
-    shareHold(p, created, wireKey(p.config.partition, instance.processInstanceKey));
-  if (options.inSequence.id !== '') holdIdInSequence(p, created);
+    shareReservation(p, created, wireKey(p.config.partition, instance.processInstanceKey));
+  if (options.inSequence.id !== '') reserveIdInSequence(p, created);
   const run = { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId };
   if (plain === undefined) startJob(p, instance, options, run);
   else startPlainRun(p, created, plain, options, run);

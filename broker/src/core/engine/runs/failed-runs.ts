@@ -16,7 +16,7 @@ import type { FailedRunRow, JobType } from '../state/failed-runs.ts';
 import { REQUEST_KEPT_MS } from '../state/requests.ts';
 import { openRun, viewOfRun } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
-import { creationWith, holderOf } from './reserved-ids.ts';
+import { creationWith, findReservation } from './reserved-ids.ts';
 
 /** What the failed runs of one partition may weigh. Past it, the oldest of format 0 are left to the history. */
 const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;
@@ -177,9 +177,11 @@ export function mayHaveRunsElsewhere(p: Processing, businessId: string): boolean
 }
 
 /** Whether the holder of a failed run's id may be a later run, or an open one elsewhere. A debounce leaves the id with an earlier run. */
-export function mayBeHeldByAnother(p: Processing, run: FailedRun): boolean {
-  const holder = holderOf(p, creationWith({ ...run, businessId: run.view.businessId }));
-  return holder !== undefined && !(hasStayed(p, holder.latestKey) && counterOfKey(holder.latestKey) < run.processInstanceKey);
+export function mayBeReservedByAnother(p: Processing, run: FailedRun): boolean {
+  const reservation = findReservation(p, creationWith({ ...run, businessId: run.view.businessId }));
+  return (
+    reservation !== undefined && !(hasStayed(p, reservation.latestKey) && counterOfKey(reservation.latestKey) < run.processInstanceKey)
+  );
 }
 
 function oneRun(p: Processing, asked: Asked): readonly FailedRun[] {
@@ -187,7 +189,7 @@ function oneRun(p: Processing, asked: Asked): readonly FailedRun[] {
   if (run === undefined) return [];
   const { businessId } = run.view;
   const isOutdated = run.isOutdated || hasOpenSuccessor(p, { ...run, businessId }, run.view, run.processInstanceKey);
-  return [{ ...run, isOutdated, isAway: businessId !== '' && (mayHaveRunsElsewhere(p, businessId) || mayBeHeldByAnother(p, run)) }];
+  return [{ ...run, isOutdated, isAway: businessId !== '' && (mayHaveRunsElsewhere(p, businessId) || mayBeReservedByAnother(p, run)) }];
 }
 
 function pageOf(

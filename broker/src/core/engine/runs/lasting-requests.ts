@@ -53,7 +53,7 @@ export function remember(p: Processing, routingKey: string, given: Partial<First
 
 /** What the answer to an ENQUEUE tells its caller. `partition`: the number of the one that has given it. */
 export function answeredRun({ intent, key, value }: Creation, partition: number): Pick<FirstAnswer, 'runKey' | 'isRepeated' | 'isStopped'> {
-  // A run that was created here may share the hold of another one.
+  // A run that was created here may share the reservation of another one.
   const isNamed = value.enqueued.runKey >= 0n && (intent === 'JOINED' || key < 0);
   return {
     runKey: isNamed ? value.enqueued.runKey : wireKey(partition, value.processInstanceKey),

@@ -4,70 +4,81 @@ import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
-import { type Hold, idHold } from '../../protocol/values/run-id.ts';
+import { type IdReservation, idReservation } from '../../protocol/values/run-id.ts';
 import type { Processing } from '../processing/processing.ts';
 import { ownsRoutingKey } from '../routing/claims.ts';
 import { decides } from '../routing/routing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { notesRequest, REQUEST_KEPT_MS } from '../state/requests.ts';
 import { isUndoing, openRun } from './open-run.ts';
-import { changeHold, handBack, moveHold, precedes, sendToHold, sendToOwner, writeHold } from './reservations.ts';
+import {
+  changeReservation,
+  handBack,
+  moveReservation,
+  precedes,
+  sendToOwner,
+  sendToReservation,
+  writeReservation,
+} from './reservations.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
 /** The ids that one partition holds: those of running jobs, and those that are kept after the end. */
-export const HELD_IDS: SharedLimit = { sharedMax: 10_000_000, tenantShare: 10_000, totalMax: 12_500_000 };
+export const RESERVED_IDS: SharedLimit = { sharedMax: 10_000_000, tenantShare: 10_000, totalMax: 12_500_000 };
 
 /** An id is held for so long after the delay, in case the end of its run is lost with a cluster. Milliseconds. */
 export const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
 
 /** Undefined: the id of the command is free. */
-export function holderOf(p: Processing, creation: Creation): Hold | undefined {
-  const held = p.state.runIds.get(p.state.runIds.keyOf(holdOf(creation, 0)));
+export function findReservation(p: Processing, creation: Creation): IdReservation | undefined {
+  const held = p.state.runIds.get(p.state.runIds.keyOf(reservationOf(creation, 0)));
   return held !== undefined && held.deadline > p.nowMs ? held : undefined;
 }
 
-/** Tells the hold in `runKey`, wherever it is, of a further run that shares it. */
-export function shareHold(p: Processing, creation: Creation, latestKey: bigint): void {
-  sendToHold(p, { ...holdOf(creation, 0), latestKey });
+/** Tells the reservation in `runKey`, wherever it is, of a further run that shares it. */
+export function shareReservation(p: Processing, creation: Creation, latestKey: bigint): void {
+  sendToReservation(p, { ...reservationOf(creation, 0), latestKey });
 }
 
 /** Takes the id of a new run. */
-export function holdId(p: Processing, creation: Creation, timeToLive = runningMsOf(p, creation)): void {
+export function reserveId(p: Processing, creation: Creation, timeToLive = runningMsOf(p, creation)): void {
   const requestId = notesRequest(creation) ? creation.requestId : '';
-  const held = holdOf(creation, timeToLive);
+  const held = reservationOf(creation, timeToLive);
   const expired = p.state.runIds.keyOf(held);
   if (expired >= 0 && (creation.enqueued.ifExists !== 'KEEP' || creation.enqueued.debounceMs > 0)) keepRequest(p, creation);
-  if (expired >= 0) writeHold(p, 'RELEASED', expired, held);
-  const taken = idHold.copy(held);
+  if (expired >= 0) writeReservation(p, 'RELEASED', expired, held);
+  const taken = idReservation.copy(held);
   taken.requestId = requestId;
   taken.deadline = p.nowMs + timeToLive;
-  writeHold(p, 'HELD', p.nextKey(), taken);
+  writeReservation(p, 'HELD', p.nextKey(), taken);
 }
 
 function runningMsOf(p: Processing, { enqueued }: Creation): number {
   return Math.max(enqueued.delayMs, enqueued.atMs - p.nowMs) + RUNNING_MS_MAX;
 }
 
-/** The creation of a run in a sequence, changed so that it names the hold of its id. */
+/** The creation of a run in a sequence, changed so that it names the reservation of its id. */
 export function idInSequence(creation: Creation): Creation {
   const { idScope, runKey } = creation.enqueued.inSequence;
   return { ...creation, requestId: '', enqueued: { ...creation.enqueued, idScope, runKey } };
 }
 
-/** Takes the id of a new run in a sequence. If the holds are elsewhere, a brief one here keeps out duplicates until that has got there. */
-export function holdIdInSequence(p: Processing, created: Creation): void {
+/**
+ * Takes the id of a new run in a sequence. If the reservations are elsewhere, a brief one here keeps out duplicates until that has got
+ * there.
+ */
+export function reserveIdInSequence(p: Processing, created: Creation): void {
   const id = idInSequence(created);
-  if (decides(p, id.businessId) && holderOf(p, created) !== undefined) return holdId(p, id);
-  holdId(p, id, REQUEST_KEPT_MS);
-  sendToOwner(p, holdOf(id, runningMsOf(p, id)), true);
+  if (decides(p, id.businessId) && findReservation(p, created) !== undefined) return reserveId(p, id);
+  reserveId(p, id, REQUEST_KEPT_MS);
+  sendToOwner(p, reservationOf(id, runningMsOf(p, id)), true);
 }
 
 function keepIdInSequence(p: Processing, creation: Creation, isFreed: boolean): void {
-  const kept = holdOf(idInSequence(creation), isFreed ? 0 : creation.enqueued.keepIdMs);
+  const kept = reservationOf(idInSequence(creation), isFreed ? 0 : creation.enqueued.keepIdMs);
   const isDecided = decides(p, creation.businessId);
-  if (isDecided && ownsRoutingKey(p, creation.businessId)) return sendToHold(p, kept);
-  changeHold(p, isDecided ? kept : { ...kept, timeToLive: Math.min(kept.timeToLive, REQUEST_KEPT_MS) });
+  if (isDecided && ownsRoutingKey(p, creation.businessId)) return sendToReservation(p, kept);
+  changeReservation(p, isDecided ? kept : { ...kept, timeToLive: Math.min(kept.timeToLive, REQUEST_KEPT_MS) });
   // A former owner is asked only while it has rows from before the change.
   sendToOwner(p, kept, false);
 }
@@ -84,37 +95,39 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
   if (isFreed || timeToLive <= 0) return giveIdUp(p, row.value, processInstanceKey);
   // A later call may have shortened the time for which the id was to note the request of the first.
   if ((latestWins || debounceMs > 0) && timeToLive < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
-  const [hold, ownKey] = [holdOf(row.value, timeToLive), wireKey(p.config.partition, processInstanceKey)];
-  sendToHold(p, precedes(hold.runKey, ownKey) ? { ...hold, latestKey: ownKey } : hold);
+  const [reservation, ownKey] = [reservationOf(row.value, timeToLive), wireKey(p.config.partition, processInstanceKey)];
+  sendToReservation(p, precedes(reservation.runKey, ownKey) ? { ...reservation, latestKey: ownKey } : reservation);
 }
 
-/** Another run that is still open gets the id. Without a hold, a new owner of the id would not find it. */
+/** Another run that is still open gets the id. Without a reservation, a new owner of the id would not find it. */
 function giveIdUp(p: Processing, creation: Creation, endingKey: number): void {
   const keys = p.state.creations.runningWith(creation).filter((key) => key !== endingKey);
   const { runKey } = creation.enqueued;
   const heir =
-    keys.findLast((key) => holdKeyOf(p, key) >= 0n && precedes(holdKeyOf(p, key), runKey) && needsId(p, key)) ?? inherit(p, creation, keys);
+    keys.findLast((key) => reservationKeyOf(p, key) >= 0n && precedes(reservationKeyOf(p, key), runKey) && needsId(p, key)) ??
+    inherit(p, creation, keys);
   if (heir === undefined) return freeId(p, creation);
-  const [heirKey, ownKey] = [holdKeyOf(p, heir), wireKey(p.config.partition, heir)];
+  const [heirKey, ownKey] = [reservationKeyOf(p, heir), wireKey(p.config.partition, heir)];
   if (heirKey !== runKey) {
     keepOwnRequest(p, creation);
-    handBack(p, holdOf(creation, 0), heirKey);
+    handBack(p, reservationOf(creation, 0), heirKey);
   }
-  if (heirKey === runKey || precedes(heirKey, ownKey)) sendToHold(p, { ...holdOf(creation, 0), runKey: heirKey, latestKey: ownKey });
+  if (heirKey === runKey || precedes(heirKey, ownKey))
+    sendToReservation(p, { ...reservationOf(creation, 0), runKey: heirKey, latestKey: ownKey });
 }
 
-/** A debounced run has no hold if another run had the id at its start. The newest gets one, unless a later run has taken the id. */
+/** A debounced run has no reservation if another run had the id at its start. The newest gets one, unless a later run has taken the id. */
 function inherit(p: Processing, creation: Creation, keys: readonly number[]): number | undefined {
   const isDebounced = (key: number): boolean => (p.state.creations.get(key)?.value.enqueued.debounceMs ?? 0) > 0;
-  const heir = keys.findLast((key) => holdKeyOf(p, key) < 0n && isDebounced(key) && needsId(p, key));
-  if (heir === undefined || keys.some((key) => holdKeyOf(p, key) >= 0n && needsId(p, key))) return undefined;
-  const [hold, ownKey] = [holdOf(creation, 0), wireKey(p.config.partition, heir)];
-  // A hold can only be handed back to an earlier run, so a later one shares it.
-  p.emit('RUN_ID', 'INHERITED', heir, { hold: precedes(ownKey, hold.runKey) ? { ...hold, runKey: ownKey } : hold });
+  const heir = keys.findLast((key) => reservationKeyOf(p, key) < 0n && isDebounced(key) && needsId(p, key));
+  if (heir === undefined || keys.some((key) => reservationKeyOf(p, key) >= 0n && needsId(p, key))) return undefined;
+  const [reservation, ownKey] = [reservationOf(creation, 0), wireKey(p.config.partition, heir)];
+  // A reservation can only be handed back to an earlier run, so a later one shares it.
+  p.emit('RUN_ID', 'INHERITED', heir, { hold: precedes(ownKey, reservation.runKey) ? { ...reservation, runKey: ownKey } : reservation });
   return heir;
 }
 
-function holdKeyOf(p: Processing, key: number): bigint {
+function reservationKeyOf(p: Processing, key: number): bigint {
   return p.state.creations.get(key)?.value.enqueued.runKey ?? -1n;
 }
 
@@ -123,7 +136,7 @@ function needsId(p: Processing, key: number): boolean {
   return run !== undefined && !isUndoing(p, run);
 }
 
-/** Whether a run of this partition, other than `exceptKey`, still needs the hold in `runKey`. */
+/** Whether a run of this partition, other than `exceptKey`, still needs the reservation in `runKey`. */
 export function isShared(p: Processing, creation: Creation, exceptKey = -1): boolean {
   const { creations } = p.state;
   const shares = (key: number): boolean => key !== exceptKey && creations.get(key)?.value.enqueued.runKey === creation.enqueued.runKey;
@@ -134,29 +147,29 @@ export function isShared(p: Processing, creation: Creation, exceptKey = -1): boo
 /** Frees the id of a creation, wherever it is held, unless another run than that of its `runKey` has it. */
 export function freeId(p: Processing, creation: Creation): void {
   keepOwnRequest(p, creation);
-  sendToHold(p, holdOf(creation, 0));
+  sendToReservation(p, reservationOf(creation, 0));
 }
 
 /**
- * Notes that the runs of a hold have ended, unless one later than `latestKey` has joined them. The id stays taken.
- * A former owner begins no runs, so it hands the hold to the present one.
+ * Notes that the runs of a reservation have ended, unless one later than `latestKey` has joined them. The id stays taken.
+ * A former owner begins no runs, so it hands the reservation to the present one.
  */
-export function markOver(p: Processing, holder: Hold, latestKey: bigint, isFormerOwner: boolean): void {
-  if (holder.latestKey !== latestKey) return;
-  const key = p.state.runIds.keyOf(holder);
-  if (isFormerOwner) moveHold(p, key, holder);
-  else writeHold(p, 'HELD', key, { ...holder, isOver: true });
+export function markOver(p: Processing, reservation: IdReservation, latestKey: bigint, isFormerOwner: boolean): void {
+  if (reservation.latestKey !== latestKey) return;
+  const key = p.state.runIds.keyOf(reservation);
+  if (isFormerOwner) moveReservation(p, key, reservation);
+  else writeReservation(p, 'HELD', key, { ...reservation, isOver: true });
 }
 
 function keepOwnRequest(p: Processing, creation: Creation): void {
-  if (holderOf(p, creation)?.runKey === creation.enqueued.runKey) keepRequest(p, creation);
+  if (findReservation(p, creation)?.runKey === creation.enqueued.runKey) keepRequest(p, creation);
 }
 
 /** An id that ends early cannot tell a repeat of its request any more, so that gets the row which {@link notesRequest} has saved. */
 function keepRequest(p: Processing, creation: Creation): void {
-  const holder = holderOf(p, creation);
-  if (holder === undefined || holder.requestId === '') return;
-  const { runKey, requestId } = holder;
+  const reservation = findReservation(p, creation);
+  if (reservation === undefined || reservation.requestId === '') return;
+  const { runKey, requestId } = reservation;
   p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), {
     ...creationWith(creation, runKey),
     requestId,
@@ -174,6 +187,6 @@ export function creationWith({ tenantId, bpmnProcessId, businessId }: BusinessId
   });
 }
 
-function holdOf({ tenantId, businessId, enqueued: { idScope, runKey } }: Creation, timeToLive: number): Hold {
-  return idHold.complete({ tenantId, idScope, businessId, runKey, latestKey: runKey, timeToLive });
+function reservationOf({ tenantId, businessId, enqueued: { idScope, runKey } }: Creation, timeToLive: number): IdReservation {
+  return idReservation.complete({ tenantId, idScope, businessId, runKey, latestKey: runKey, timeToLive });
 }

@@ -14,10 +14,10 @@ import type { Processing } from '../processing/processing.ts';
 import { decides } from '../routing/routing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { start, startHere } from './enqueue.ts';
-import { mayBeHeldByAnother, mayHaveRunsElsewhere, namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
+import { mayBeReservedByAnother, mayHaveRunsElsewhere, namedFailedRun, refuseWhileFull, stayWithinLimit } from './failed-runs.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { hasStayed, refer } from './referrals.ts';
-import { creationWith, holderOf } from './reserved-ids.ts';
+import { creationWith, findReservation } from './reserved-ids.ts';
 import { hasReceived } from './restart.ts';
 import { frozenOfSequence, isAway, joinsAway, sequenceOfId } from './sequences.ts';
 
@@ -86,7 +86,7 @@ export function failedRecipient(p: Processing, asked: Asked, key: number): Faile
   // A later run of the id may be on another partition, unless the gateway has looked there and names this one.
   // Without a proxy, which makes a claim, nobody looks into other clusters.
   const knowsAll = asked.claim === 'NONE' ? decides(p, asked.businessId) : !mayHaveRunsElsewhere(p, asked.businessId);
-  const isLatest = key < 0 ? knowsAll && !mayBeHeldByAnother(p, run) : key === run.processInstanceKey;
+  const isLatest = key < 0 ? knowsAll && !mayBeReservedByAnother(p, run) : key === run.processInstanceKey;
   return isLatest && recipientAmong(p, openRunsWith(p, asked)) === undefined ? run : undefined;
 }
 
@@ -115,7 +115,7 @@ export function sendToFailed(p: Processing, asked: Asked, run: FailedRun): Rejec
 export function enqueueAndSend(p: Processing, asked: Asked): Rejection | undefined {
   const { era, claim, orEnqueue } = asked;
   const creation = { ...creationWith(asked), era, claim };
-  const held = holderOf(p, creation)?.latestKey;
+  const held = findReservation(p, creation)?.latestKey;
   const isHere = joinsAway(p, creation) || (held !== undefined && hasStayed(p, held) && !isAway(p, creation));
   const otherKey = frozenOfSequence(p, creation) ?? (isHere ? undefined : held);
   if (otherKey !== undefined) return refer(p, asked, otherKey);

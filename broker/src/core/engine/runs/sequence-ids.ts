@@ -9,7 +9,7 @@ import type { Processing } from '../processing/processing.ts';
 import { refuseEra } from '../routing/claims.ts';
 import { redirectMessage } from '../routing/routing.ts';
 import { hasStayed } from './referrals.ts';
-import { holderOf, idInSequence } from './reserved-ids.ts';
+import { findReservation, idInSequence } from './reserved-ids.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
@@ -17,7 +17,7 @@ type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 export function admitId(p: Processing, value: Creation, isForwarded: boolean): 'answered' | Rejection | undefined {
   const { id, ifExists } = value.enqueued.inSequence;
   if (id === '') return undefined;
-  const runKey = holderOf(p, idInSequence(value))?.runKey;
+  const runKey = findReservation(p, idInSequence(value))?.runKey;
   if (runKey === undefined) return isForwarded ? undefined : toOwner(p, value);
   const isOpen = partitionOfKey(runKey) === p.config.partition && p.state.creations.get(counterOfKey(runKey)) !== undefined;
   if (ifExists === 'RESTART' && !isOpen) return undefined;
@@ -27,8 +27,8 @@ export function admitId(p: Processing, value: Creation, isForwarded: boolean): '
   return 'answered';
 }
 
-/** The ids have left with the hold of their sequence, even if its runs are still here. */
+/** The ids have left with the reservation of their sequence, even if its runs are still here. */
 function toOwner(p: Processing, value: Creation): Rejection | undefined {
-  const hasLeft = value.claim === 'IF_HELD' && holderOf(p, value) === undefined;
+  const hasLeft = value.claim === 'IF_HELD' && findReservation(p, value) === undefined;
   return redirectMessage(p, value.businessId) ?? (hasLeft ? (refuseEra(p, value) ?? verdict('notHeld')) : undefined);
 }

@@ -44,7 +44,7 @@ export function joinsAway(p: Processing, creation: Creation): boolean {
   return isHere && frozenOfSequence(p, creation) === undefined;
 }
 
-/** The key in the hold that a new run shares with the earlier ones: -1 if they have none. Undefined: it shares nothing. */
+/** The key in the reservation that a new run shares with the earlier ones: -1 if they have none. Undefined: it shares nothing. */
 export function sharedKeyOf(p: Processing, creation: Creation): bigint | undefined {
   const { creations } = p.state;
   if (isInSequence(creation)) return creations.get(creations.firstOfSequence(creation) ?? -1)?.value.enqueued.runKey;

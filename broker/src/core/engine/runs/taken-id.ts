@@ -5,7 +5,7 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
-import type { Hold } from '../../protocol/values/run-id.ts';
+import type { IdReservation } from '../../protocol/values/run-id.ts';
 import { announceJob } from '../jobs/jobs.ts';
 import type { Processing } from '../processing/processing.ts';
 import { isInSequence } from '../state/creations.ts';
@@ -13,7 +13,7 @@ import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
 import { notesRequest } from '../state/requests.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
-import { holderOf } from './reserved-ids.ts';
+import { findReservation } from './reserved-ids.ts';
 import { endRun } from './run-end.ts';
 import { frozenOfSequence, isAway, joinsAway, sequenceOfId } from './sequences.ts';
 import { setInput } from './set-input.ts';
@@ -25,37 +25,37 @@ type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejection;
 
 export function admit(p: Processing, value: Creation): Admission {
-  const holder = holderOf(p, value);
-  const isNew = holder === undefined && !isInSequence(value) && p.state.creations.runningWith(value).length === 0;
-  return isNew ? 'free' : admitBeside(p, value, holder);
+  const reservation = findReservation(p, value);
+  const isNew = reservation === undefined && !isInSequence(value) && p.state.creations.runningWith(value).length === 0;
+  return isNew ? 'free' : admitBeside(p, value, reservation);
 }
 
 /** For a sequence, and for an id that is held or has an open run. */
-function admitBeside(p: Processing, value: Creation, holder: Hold | undefined): Admission {
+function admitBeside(p: Processing, value: Creation, reservation: IdReservation | undefined): Admission {
   const { debounceMs, ifExists, latestWins } = value.enqueued;
-  if (answerHolder(p, value, holder)) return 'answered';
-  if (debounceMs > 0 && !latestWins) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
+  if (answerFromReservation(p, value, reservation)) return 'answered';
+  if (debounceMs > 0 && !latestWins) return isOutOfReach(p, value, reservation) ? reservedElsewhere(value) : debounce(p, value);
   const { creations } = p.state;
   const running = isInSequence(value) ? creations.firstOfSequence(value) : lastRunning(p, value);
-  const runKey = holder?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
+  const runKey = reservation?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
-  if (holder === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
+  if (reservation === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
   if (ifExists === 'KEEP')
-    return isSharedSequence(value, holder) ? keepInSequence(p, value, holder, running) : keep(p, value, runKey, running);
+    return isSharedSequence(value, reservation) ? keepInSequence(p, value, reservation, running) : keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
-  const isKnown = running !== undefined || hasEnded(p, value, holder, runKey);
-  if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return heldElsewhere(value);
+  const isKnown = running !== undefined || hasEnded(p, value, reservation, runKey);
+  if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return reservedElsewhere(value);
   return isInSequence(value) ? 'blocked' : succeed(p, value);
 }
 
 /** Whether the run that holds an id has certainly ended, given that this partition has no open one. */
-function hasEnded(p: Processing, value: Creation, holder: Hold | undefined, runKey: bigint): boolean {
-  return !isInSequence(value) && (hasStayed(p, runKey) || (value.enqueued.debounceMs > 0 && holder?.isOver === true));
+function hasEnded(p: Processing, value: Creation, reservation: IdReservation | undefined, runKey: bigint): boolean {
+  return !isInSequence(value) && (hasStayed(p, runKey) || (value.enqueued.debounceMs > 0 && reservation?.isOver === true));
 }
 
-/** Where the hold has left, a run that shares it counts before a debounced one that does not. */
+/** Where the reservation has left, a run that shares it counts before a debounced one that does not. */
 function lastRunning(p: Processing, value: Creation): number | undefined {
   const { creations } = p.state;
   const keys = creations.runningWith(value);
@@ -64,16 +64,20 @@ function lastRunning(p: Processing, value: Creation): number | undefined {
 }
 
 /** Answers a repeat of the request that has taken the id, and returns true, if the command is one. */
-function answerHolder(p: Processing, value: Creation, holder: Hold | undefined): boolean {
+function answerFromReservation(p: Processing, value: Creation, reservation: IdReservation | undefined): boolean {
   if (value.requestId === '') return false;
-  const runKey = holder === undefined ? openRunOfRequest(p, value) : holder.requestId === value.requestId ? holder.runKey : undefined;
+  const runKey =
+    reservation === undefined ? openRunOfRequest(p, value) : reservation.requestId === value.requestId ? reservation.runKey : undefined;
   if (runKey === undefined) return false;
   const first = { ...joined(value, runKey), processInstanceKey: counterOfKey(runKey) };
   p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, first));
   return true;
 }
 
-/** A hold takes its request along to a new owner, but a repeat comes to the run first. The request of a sequence has a row of its own. */
+/**
+ * A reservation takes its request along to a new owner, but a repeat comes to the run first. The request of a sequence has a row of its
+ * own.
+ */
 function openRunOfRequest(p: Processing, value: Creation): bigint | undefined {
   const { creations } = p.state;
   const keys = isInSequence(value) ? [] : creations.runningWith(value);
@@ -90,24 +94,24 @@ function keep(p: Processing, value: Creation, runKey: bigint, running: number | 
   return 'answered';
 }
 
-function isSharedSequence(value: Creation, holder: Hold | undefined): holder is Hold {
-  return !isInSequence(value) && holder !== undefined && holder.latestKey !== holder.runKey;
+function isSharedSequence(value: Creation, reservation: IdReservation | undefined): reservation is IdReservation {
+  return !isInSequence(value) && reservation !== undefined && reservation.latestKey !== reservation.runKey;
 }
 
-/** The latest run that has joined a hold may have been canceled since. Only their partition knows which one is still open. */
-function keepInSequence(p: Processing, value: Creation, { latestKey, isOver }: Hold, running: number | undefined): Admission {
+/** The latest run that has joined a reservation may have been canceled since. Only their partition knows which one is still open. */
+function keepInSequence(p: Processing, value: Creation, { latestKey, isOver }: IdReservation, running: number | undefined): Admission {
   if (running !== undefined) return keep(p, value, wireKey(p.config.partition, running), running);
-  return isOver || hasStayed(p, latestKey) ? keep(p, value, latestKey, running) : heldElsewhere(value);
+  return isOver || hasStayed(p, latestKey) ? keep(p, value, latestKey, running) : reservedElsewhere(value);
 }
 
 /** Whether a debounced run with the id may be on another partition, or on its way there. */
-function isOutOfReach(p: Processing, value: Creation, holder: Hold | undefined): boolean {
+function isOutOfReach(p: Processing, value: Creation, reservation: IdReservation | undefined): boolean {
   if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfSequence(p, value) !== undefined;
   // A former owner first hands a kept id over, so that the new run finds it.
-  return holder !== undefined && (value.claim === 'IF_HELD' || !(holder.isOver || hasStayed(p, holder.latestKey)));
+  return reservation !== undefined && (value.claim === 'IF_HELD' || !(reservation.isOver || hasStayed(p, reservation.latestKey)));
 }
 
-export function heldElsewhere({ businessId }: Creation): Rejection {
+export function reservedElsewhere({ businessId }: Creation): Rejection {
   const { id, sequence } = namesOfRun(businessId);
   return rejection(
     'ALREADY_EXISTS',
@@ -117,7 +121,7 @@ export function heldElsewhere({ businessId }: Creation): Rejection {
 }
 
 function succeed(p: Processing, value: Creation): Admission {
-  // The new run must share the hold before the last of the others gives it up.
+  // The new run must share the reservation before the last of the others gives it up.
   if (value.enqueued.ifExists === 'REPLACE' && joinsAway(p, value)) return 'replacing';
   if (value.enqueued.ifExists === 'REPLACE') for (const { instance } of openRunsWith(p, value)) endRun(p, instance.key);
   const last = sequenceOfId(p, value).at(-1);

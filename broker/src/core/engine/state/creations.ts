@@ -136,7 +136,7 @@ export class Creations {
     this.table.put(processInstanceKey, { ...row, value: { ...row.value, bpmnProcessId, runtimeInstructions } });
   }
 
-  /** Gives a run the options of a later call. It keeps its hold. */
+  /** Gives a run the options of a later call. It keeps its reservation. */
   setOptions(processInstanceKey: number, options: CreationRow['value']['enqueued']): void {
     const row = this.table.get(processInstanceKey);
     if (row === undefined) return;
@@ -145,7 +145,7 @@ export class Creations {
     this.table.put(processInstanceKey, { ...row, value: { ...row.value, enqueued } });
   }
 
-  /** Gives a run a hold. It keeps its options. */
+  /** Gives a run a reservation. It keeps its options. */
   setRunKey(processInstanceKey: number, runKey: bigint): void {
     const row = this.table.get(processInstanceKey);
     if (row === undefined) return;

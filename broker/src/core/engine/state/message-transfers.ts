@@ -8,8 +8,8 @@ import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
 /**
- * What a partition sends, in this order: holds for its running instances, the rows of four tables, then that all other partitions have everything,
- * then the same to the deployment partition.
+ * What a partition sends, in this order: reservations for its running instances, the rows of four tables, then that all other partitions
+ * have everything, then the same to the deployment partition.
  */
 export const STAGES = { instances: -2, requests: -1, messages: 0, subscriptions: 1, locks: 2, others: 3, deployment: 4, end: 5 } as const;
 

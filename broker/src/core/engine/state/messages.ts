@@ -1,6 +1,6 @@
 /** Published messages while they are buffered: by name and correlation key, by id, by deadline. */
 
-import { isHeldId } from '../../protocol/legacy-holds.ts';
+import { hasReservationName } from '../../protocol/legacy-reservations.ts';
 import { TenantUse } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { LEAVING } from '../../protocol/values/message.ts';
@@ -40,7 +40,7 @@ const SCANNED_MAX = 16;
  */
 export class Messages {
   /** The number of ids that runs hold, as messages or not. `run-ids.ts` counts them; released programs read it here. */
-  readonly heldIds = new TenantUse();
+  readonly reservedIds = new TenantUse();
   readonly table: Table<number, MessageRow>;
   readonly paged: PagedRows<number, MessageRow>;
   readonly deadlines: DueIndex<MessageRow>;
@@ -59,7 +59,7 @@ export class Messages {
     this.table = new Table('messages', undoLog);
     this.paged = new PagedRows(this.table, residency, { dateOf: ({ value }) => value.deadline });
     this.#pagedByName = this.paged.groupedBy(({ value }) => [groupOf(value)]);
-    this.#pagedById = this.paged.groupedBy(({ value }) => (value.messageId === '' || isHeldId(value) ? [] : [idName(value)]));
+    this.#pagedById = this.paged.groupedBy(({ value }) => (value.messageId === '' || hasReservationName(value) ? [] : [idName(value)]));
     this.deadlines = new DueIndex(this.table, (row) => row.value.deadline, this.paged.dates);
     this.table.watch((key, before, after) => {
       const value = (after ?? before)?.value;
@@ -127,7 +127,7 @@ export class Messages {
 
   /** The paged-out rows that {@link keyOfId} needs. */
   pagedWithId(value: Value<'MESSAGE'>): readonly number[] {
-    return isHeldId(value) ? this.#pagedByName.of(groupOf(value)) : this.#pagedById.of(idName(value));
+    return hasReservationName(value) ? this.#pagedByName.of(groupOf(value)) : this.#pagedById.of(idName(value));
   }
 
   /** The keys of the messages with the same name and correlation key, the oldest first. Each is loaded when its turn comes. */

@@ -70,7 +70,7 @@ class Needs {
       this.#row(subscriptions.paged, record.key);
     } else if (record.valueType === 'PROCESS_INSTANCE_CREATION' && record.intent === 'ENQUEUE' && record.value.businessId !== '') {
       if (!isInSequence(record.value)) this.#all(creations.paged, creations.pagedWith(record.value));
-      this.#heldId(record.value);
+      this.#reservedId(record.value);
     }
   }
 
@@ -91,7 +91,7 @@ class Needs {
     this.#lastInstance = instance;
     const { pages, creations, timers, incidents, jobs, processMessageSubscriptions } = this.#state;
     const creation = this.#row(creations.paged, instance) ? undefined : creations.get(instance)?.value;
-    if (creation !== undefined && creation.enqueued.runKey >= 0n) this.#heldId(creation);
+    if (creation !== undefined && creation.enqueued.runKey >= 0n) this.#reservedId(creation);
     for (const key of [instance, jobs.table.get(named)?.value.elementInstanceKey ?? named, ...pages.keysOf(instance)]) {
       this.#row(jobs.pagedDelays, key);
       for (const { paged, byElement } of [timers, incidents, processMessageSubscriptions]) this.#all(paged, byElement.paged.of(key));
@@ -107,7 +107,7 @@ class Needs {
     if (!this.#row(this.#state.messages.paged, key)) this.#row(this.#state.runIds.paged, key);
   }
 
-  #heldId({ tenantId, businessId, enqueued: { idScope } }: Value<'PROCESS_INSTANCE_CREATION'>): void {
+  #reservedId({ tenantId, businessId, enqueued: { idScope } }: Value<'PROCESS_INSTANCE_CREATION'>): void {
     for (const key of this.#state.runIds.pagedWith({ tenantId, idScope, businessId })) this.#buffered(key);
   }
 

@@ -143,7 +143,7 @@ function nameOfCreate(tenantId: string, requestId: string): string {
 
 /** Whether a new run holds an id that outlasts its request. Then the id notes the request, which saves a row for each job. */
 export function notesRequest({ requestId, enqueued, processInstanceKey }: Value<'PROCESS_INSTANCE_CREATION'>): boolean {
-  const holdsId = enqueued.runKey >= 0n && counterOfKey(enqueued.runKey) === processInstanceKey;
-  // The hold of a sequence does not last for `keepIdMs`.
-  return holdsId && enqueued.inSequence.id === '' && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS;
+  const reservesId = enqueued.runKey >= 0n && counterOfKey(enqueued.runKey) === processInstanceKey;
+  // The reservation of a sequence does not last for `keepIdMs`.
+  return reservesId && enqueued.inSequence.id === '' && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS;
 }

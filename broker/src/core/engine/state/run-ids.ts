@@ -1,7 +1,7 @@
-/** The ids and sequences that runs hold. Until a hold is migrated, it is a message with the same key, and is found there. */
-import { holdOfMessage, isHold, messageNamed } from '../../protocol/legacy-holds.ts';
+/** The reserved ids and sequences. Until a reservation is migrated, it is a message with the same key, and is found there. */
+import { isReservation, messageNamed, reservationOfMessage } from '../../protocol/legacy-reservations.ts';
 import type { TenantUse } from '../../protocol/shared-limit.ts';
-import { type Hold, type HoldName } from '../../protocol/values/run-id.ts';
+import { type IdReservation, type ReservationName } from '../../protocol/values/run-id.ts';
 import { groupName } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import type { Messages } from './messages.ts';
@@ -11,27 +11,27 @@ import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
-export interface HoldRow {
-  readonly value: Hold;
+export interface ReservationRow {
+  readonly value: IdReservation;
 }
 
 export class RunIds {
-  readonly table: Table<number, HoldRow>;
-  readonly paged: PagedRows<number, HoldRow>;
-  readonly deadlines: DueIndex<HoldRow>;
-  /** With the holds that are messages. */
+  readonly table: Table<number, ReservationRow>;
+  readonly paged: PagedRows<number, ReservationRow>;
+  readonly deadlines: DueIndex<ReservationRow>;
+  /** With the reservations that are messages. */
   readonly use: TenantUse;
   /** Due at once while messages are left to migrate. So the migration keeps no place, and goes on under any leader. */
   readonly migration: { next(): number | undefined };
-  readonly #byName: PagedIndex<string, HoldRow>;
+  readonly #byName: PagedIndex<string, ReservationRow>;
   readonly #messages: Messages;
-  /** Of the messages that are holds, in memory or not. */
+  /** Of the messages that are reservations, in memory or not. */
   readonly #legacyKeys = new RankedKeys<number>(Uint8Array);
 
   constructor(undoLog: UndoLog, residency: Residency, messages: Messages) {
-    const deadlineOf = ({ value }: HoldRow): number => value.deadline;
+    const deadlineOf = ({ value }: ReservationRow): number => value.deadline;
     this.table = new Table('run-ids', undoLog);
-    this.use = messages.heldIds;
+    this.use = messages.reservedIds;
     this.paged = new PagedRows(this.table, residency, {
       dateOf: deadlineOf,
       tenants: { use: this.use, of: ({ value }) => value.tenantId },
@@ -42,20 +42,20 @@ export class RunIds {
     this.#messages = messages;
     messages.table.watch((key, before, after) => {
       const value = (after ?? before)?.value;
-      if (value === undefined || (before && after) || messages.paged.isMoving || !isHold(value)) return;
+      if (value === undefined || (before && after) || messages.paged.isMoving || !isReservation(value)) return;
       this.use.add(value.tenantId, after ? 1 : -1);
       this.#legacyKeys[after ? 'add' : 'delete'](0, key);
     });
   }
 
-  get(key: number): Hold | undefined {
-    const hold = this.table.get(key)?.value;
-    const legacy = hold === undefined && this.#legacyKeys.size > 0 ? this.#messages.get(key) : undefined;
-    return legacy === undefined ? hold : holdOfMessage(legacy.value);
+  get(key: number): IdReservation | undefined {
+    const reservation = this.table.get(key)?.value;
+    const legacy = reservation === undefined && this.#legacyKeys.size > 0 ? this.#messages.get(key) : undefined;
+    return legacy === undefined ? reservation : reservationOfMessage(legacy.value);
   }
 
-  /** -1 without a hold. One that is leaving may have a newer one beside it, and then that counts. */
-  keyOf(name: HoldName): number {
+  /** -1 without a reservation. One that is leaving may have a newer one beside it, and then that counts. */
+  keyOf(name: ReservationName): number {
     const key = this.table.size === 0 ? -1 : (this.#byName.keys(nameOf(name)).at(-1) ?? -1);
     if (this.#legacyKeys.size === 0) return key;
     const legacyKey = this.#messages.keyOfId(messageNamed(name)) ?? -1;
@@ -63,13 +63,13 @@ export class RunIds {
   }
 
   /** The keys of the paged-out rows that {@link keyOf} needs, messages included. */
-  pagedWith(name: HoldName): readonly number[] {
+  pagedWith(name: ReservationName): readonly number[] {
     const keys = this.paged.size === 0 ? [] : this.#byName.paged.of(nameOf(name));
     return this.#legacyKeys.size === 0 ? keys : [...keys, ...this.#messages.pagedWithId(messageNamed(name))];
   }
 
   /** A message with the key is migrated by this. */
-  put(key: number, value: Hold): void {
+  put(key: number, value: IdReservation): void {
     if (this.#legacyKeys.size > 0) this.#messages.table.delete(key);
     this.table.put(key, { value });
   }
@@ -84,7 +84,7 @@ export class RunIds {
     if (row !== undefined) this.table.put(key, { value: { ...row.value, isLeaving: true } });
   }
 
-  /** The lowest `max` keys of the holds that are messages. */
+  /** The lowest `max` keys of the reservations that are messages. */
   legacyKeys(max: number): readonly number[] {
     return this.#legacyKeys.range(0, 0, max);
   }
@@ -93,12 +93,12 @@ export class RunIds {
     const { paged } = this.#messages;
     paged.require(keys.filter((key) => paged.has(key)));
     for (const key of keys) {
-      const hold = this.get(key);
-      if (hold !== undefined) this.put(key, hold);
+      const reservation = this.get(key);
+      if (reservation !== undefined) this.put(key, reservation);
     }
   }
 }
 
-function nameOf({ tenantId, idScope, businessId }: HoldName): string {
+function nameOf({ tenantId, idScope, businessId }: ReservationName): string {
   return groupName(tenantId, idScope, businessId);
 }

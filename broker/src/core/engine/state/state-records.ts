@@ -3,7 +3,7 @@
  * exists is told as if it had just been created.
  */
 
-import { messageOfHold } from '../../protocol/legacy-holds.ts';
+import { messageOfReservation } from '../../protocol/legacy-reservations.ts';
 import { FIRST_LEVEL } from '../../protocol/levels.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
 import { type Intent, type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
@@ -14,7 +14,7 @@ import type { PageRow } from './instance-pages.ts';
 import { isDelayed, type JobRow, type UserTaskRow } from './jobs.ts';
 import type { EntryRow } from './journals.ts';
 import { expandRow } from './plain-runs.ts';
-import type { HoldRow } from './run-ids.ts';
+import type { ReservationRow } from './run-ids.ts';
 import type { State } from './state.ts';
 import type { SuspensionRow } from './suspensions.ts';
 import type { TableRow } from './table.ts';
@@ -100,7 +100,7 @@ const ROW_EVENTS = new Map<number, readonly [ValueTypeName, string]>([
 
 /** Returns the event of a row that is paged out, if it has one. It belongs behind {@link instanceRecords}. */
 export function rowRecords({ table, key, row }: TableRow, moment: Moment): Records {
-  if (table === TABLES['run-ids']) return holdRecords([[Number(key), row as HoldRow]], moment);
+  if (table === TABLES['run-ids']) return reservationRecords([[Number(key), row as ReservationRow]], moment);
   const [valueType, intent = ''] = ROW_EVENTS.get(table) ?? [];
   if (valueType === undefined) return [];
   return events([[Number(key), row as Pick<Told, 'value'>]], ({ value }, own) => ({ ...moment, key: own, valueType, intent, value }));
@@ -129,7 +129,7 @@ export function instanceRecords(state: State, moment: Moment, pagedItems: Readon
     tell(state.incidents.table.entries(), 'INCIDENT', 'CREATED', valueOfRow),
     tell(state.timers.table.entries(), 'TIMER', 'CREATED', valueOfRow),
     tell(state.messages.table.entries(), 'MESSAGE', 'PUBLISHED', valueOfRow),
-    holdRecords(state.runIds.table.entries(), moment),
+    reservationRecords(state.runIds.table.entries(), moment),
     tell(state.messageSubscriptions.table.entries(), 'MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(state.processMessageSubscriptions.table.entries(), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(state.messageStarts.table.entries(), 'MESSAGE_START_EVENT_SUBSCRIPTION', 'CREATED', valueOfRow),
@@ -163,8 +163,8 @@ export function arrivedRecords(arrived: Moment & { readonly value: Value<'INSTAN
   ]);
 }
 
-function holdRecords(rows: Iterable<readonly [number, HoldRow]>, moment: Moment): Records {
-  return tellAt(moment)(rows, 'MESSAGE', 'PUBLISHED', ({ value }) => messageOfHold(value));
+function reservationRecords(rows: Iterable<readonly [number, ReservationRow]>, moment: Moment): Records {
+  return tellAt(moment)(rows, 'MESSAGE', 'PUBLISHED', ({ value }) => messageOfReservation(value));
 }
 
 function suspensionsOf({ suspensions }: State, ofInstances: boolean): readonly (readonly [number, SuspensionRow])[] {

@@ -96,7 +96,7 @@ export class State {
   readonly outputs = new Outputs(this.undoLog, this.residency);
   readonly messages = new Messages(this.undoLog, this.residency);
   readonly runIds = new RunIds(this.undoLog, this.residency, this.messages);
-  /** Messages and holds. Both follow their routing key to other partitions and clusters. */
+  /** Messages and id reservations. Both follow their routing key to other partitions and clusters. */
   readonly buffered = joinRows(this.messages.paged, this.runIds.paged);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog, this.residency);
   readonly settledSubscriptions = new SettledSubscriptions(this.undoLog);

@@ -6,7 +6,7 @@ export const LOSSES_LEVEL = 3;
 /** Jobs that back off can be paged out. */
 export const PAGED_BACKOFF_LEVEL = 4;
 
-/** The hold of an id notes the request that took it. */
+/** The reservation of an id notes the request that took it. */
 export const REQUEST_IN_ID_LEVEL = 4;
 
 /** The creation of such a run keeps its request id. */

@@ -110,7 +110,7 @@ export const fleetDelivery = valueType({
     isFree: since(3, flag()),
     isAsking: since(3, flag()),
     processDefinitionKey: since(3, definitionKey()),
-    /** Of the hold of an id that several runs share: see RUN_ID. */
+    /** Of the reservation of an id that several runs share: see RUN_ID. */
     sharedHold: since(5, shape({ runKey: remoteKey(), latestKey: remoteKey() })),
   },
 });

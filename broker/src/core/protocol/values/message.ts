@@ -4,7 +4,7 @@ import { bytes, definitionKey, documentText, flag, int, key, list, remoteKey, sh
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { firstAnswer } from './lasting-request.ts';
-import { idHold } from './run-id.ts';
+import { idReservation } from './run-id.ts';
 
 /** The feature level from which a message without a time to live is buffered for the instances that are open. */
 export const EARLY_LEVEL = 6;
@@ -45,7 +45,7 @@ export const message = valueType({
 /** As `onlyProcessId`: the message is on its way to another cluster, and stays only for its id. No process can have this id. */
 export const LEAVING = '<leaving>';
 
-/** MESSAGE_BATCH: many expired messages and holds of ids removed in one step. */
+/** MESSAGE_BATCH: many expired messages and reservations of ids removed in one step. */
 export const messageBatch = valueType({ number: 35, intents: { EXPIRE: 0 }, fields: { messageKeys: list(key()) } });
 
 /**
@@ -220,7 +220,7 @@ export const messageTransfer = valueType({
     subscriptions: list(shape({ key: int(), value: messageSubscription.codec, hasHeldOffer: since(3, flag()) })),
     locks: list(shape({ key: int(), value: messageStartLock.codec })),
     requests: since(5, list(shape({ key: int(), value: firstAnswer }))),
-    holds: since(5, list(shape({ key: int(), value: idHold }))),
+    holds: since(5, list(shape({ key: int(), value: idReservation }))),
   },
 });
 

@@ -116,7 +116,7 @@ export const run = valueType({
     /** If there are any, a run in another state is not found. Of SUPERSEDE: the state of the later run. */
     states: list(enumValue(RUN_STATES, 'WAITING')),
     fromStep: text(),
-    /** Of an answer without a key: the run that holds the id. Of ADVANCE: the key in the hold of its sequence. */
+    /** Of an answer without a key: the run that holds the id. Of ADVANCE: the key in the reservation of its sequence. */
     otherKey: remoteKey(),
     scopes,
     /** The runs whose input the caller may see. */
@@ -147,7 +147,7 @@ export const run = valueType({
     ifStates: since(5, list(enumValue(RUN_STATES, 'WAITING'))),
     /** Of SEND: a run that has ended as failed takes the message, too. */
     reachesFailed: since(5, flag()),
-    /** Of FREE: the id stays taken, and its hold only notes that its runs have ended. */
+    /** Of FREE: the id stays taken, and its reservation only notes that its runs have ended. */
     keepsId: since(5, flag()),
     /** Of FREE: this id within the sequence is meant. */
     idInSequence: since(5, text()),

@@ -7,7 +7,7 @@ import { TABLES } from '../../../core/engine/state/tables.ts';
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import type { Field } from '../../../core/protocol/field.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import { idHold } from '../../../core/protocol/values/run-id.ts';
+import { idReservation } from '../../../core/protocol/values/run-id.ts';
 import type { Allocate } from './row-key.ts';
 import type { Row } from './state-store.ts';
 
@@ -19,7 +19,7 @@ const CODECS = new Map<number, Field<unknown>>([
   [TABLES.creations, valueTypes.PROCESS_INSTANCE_CREATION.codec],
   [TABLES['create-requests'], valueTypes.PROCESS_INSTANCE_CREATION.codec],
   [TABLES.messages, valueTypes.MESSAGE.codec],
-  [TABLES['run-ids'], idHold],
+  [TABLES['run-ids'], idReservation],
 ]);
 
 interface Members {

@@ -299,7 +299,7 @@ export function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
   handOverRefused(p, row.value.messageKey, bpmnProcessId);
 }
 
-/** Ends the buffering of a message, or the hold of an id, if it still exists. */
+/** Ends the buffering of a message, or the reservation of an id, if it still exists. */
 export function expireMessage(p: Processing, key: number): void {
   const value = p.state.buffered.table.get(key)?.value;
   if (value === undefined) return;

@@ -1,7 +1,7 @@
 /** Projects messages, the subscriptions that wait for them, and which message reached which one. */
 
 import { wireKey } from '../../../../core/protocol/key.ts';
-import { isHeldId } from '../../../../core/protocol/legacy-holds.ts';
+import { hasReservationName } from '../../../../core/protocol/legacy-reservations.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { collections } from '../collections.ts';
 import { comparedForms } from '../json-value.ts';
@@ -11,7 +11,7 @@ import { type Tables, textOrNull } from './tables.ts';
 
 export const messages: Projection<'MESSAGE'> = {
   PUBLISHED(tables, { key, value, timestampMs }) {
-    if (isHeldId(value)) return;
+    if (hasReservationName(value)) return;
     const { plain, digest } = comparedForms(value.variables);
     tables.messages.create(key, {
       key,
@@ -28,7 +28,7 @@ export const messages: Projection<'MESSAGE'> = {
     });
   },
   EXPIRED(tables, { key, value }) {
-    if (!isHeldId(value)) tables.messages.change(key, { state: 1 });
+    if (!hasReservationName(value)) tables.messages.change(key, { state: 1 });
   },
 };
 

@@ -21,7 +21,7 @@ import { positionToken } from '../requests/position-token.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { itemDetails } from '../requests/status-details.ts';
 import { enqueueCommand, responseOf, routingKeyOf, withLatestWinning } from './enqueue-command.ts';
-import { byKey, isHeldElsewhere, submitJob } from './forward-job.ts';
+import { byKey, isReservedElsewhere, submitJob } from './forward-job.ts';
 
 type Enqueue = CommandRpc<EnqueueJobRequest, EnqueueJobResponse>;
 type Result = EnqueueJobResponse | Refusal;
@@ -81,7 +81,9 @@ export function enqueueJobs(
   return countedItems(enqueueItem.name, items.length, context, async () => {
     const first = await submitItems(enqueueItem, items, context, requester);
     const defined = first.results.some(lacksJobDefinition) ? await withDefinitions(first, items, context, requester) : first;
-    const { results, positions } = defined.results.some(isHeldElsewhere) ? await withHolders(defined, items, context, requester) : defined;
+    const { results, positions } = defined.results.some(isReservedElsewhere)
+      ? await withHolders(defined, items, context, requester)
+      : defined;
     return { results: results.map(resultOf), positions };
   });
 }
@@ -121,7 +123,7 @@ async function withHolders(
     return !isProblem(result);
   };
   for (const [index, item] of items.entries())
-    if (isHeldElsewhere(results[index])) sequences.set(routingKeyOf(item), forward(item, index, sequences.get(routingKeyOf(item))));
+    if (isReservedElsewhere(results[index])) sequences.set(routingKeyOf(item), forward(item, index, sequences.get(routingKeyOf(item))));
   await Promise.all(sequences.values());
   return { results, positions: latestOf(positions) };
 }
@@ -134,7 +136,7 @@ function latestOf(tokens: readonly PositionToken[]): PositionToken[] {
 /** A request id binds a job to one partition and cluster. With this reason, an SDK may draw another id, which leads elsewhere. */
 function marked(result: EnqueueJobResponse | Refusal): EnqueueJobResponse | Refusal {
   // The SDKs then send the job again by itself.
-  if (isHeldElsewhere(result)) return { ...result, code: status.UNAVAILABLE, reason: { name: 'NOT_WRITTEN' } };
+  if (isReservedElsewhere(result)) return { ...result, code: status.UNAVAILABLE, reason: { name: 'NOT_WRITTEN' } };
   const isUnwritten = isProblem(result) && result.code === status.UNAVAILABLE && result.isUnwritten === true;
   return isUnwritten ? { ...result, reason: { name: 'NOT_WRITTEN' } } : result;
 }

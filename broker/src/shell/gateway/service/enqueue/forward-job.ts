@@ -53,8 +53,8 @@ export function byKey<Request>(rpc: Start<Request>, operation: Operation<'key', 
   };
 }
 
-/** Whether an ENQUEUE has met the hold of runs that its partition does not have. */
-export function isHeldElsewhere(result: unknown): result is Refusal & { readonly reason: { readonly name: 'HELD_ELSEWHERE' } } {
+/** Whether an ENQUEUE has met the reservation of runs that its partition does not have. */
+export function isReservedElsewhere(result: unknown): result is Refusal & { readonly reason: { readonly name: 'HELD_ELSEWHERE' } } {
   return isProblem<Refusal>(result) && result.reason?.name === 'HELD_ELSEWHERE';
 }
 
@@ -68,7 +68,7 @@ export async function submitJob<Request>(
 ): Promise<Result> {
   for (let round = 0; ; round++) {
     const result = await submitCommand(rpc, request, context, requester);
-    if (!isHeldElsewhere(result) || round === ROUNDS_MAX) return result;
+    if (!isReservedElsewhere(result) || round === ROUNDS_MAX) return result;
     const { type, tenantId, sequence } = job;
     const named = { type, tenantId, id: businessIdOf(job), isSequence: sequence !== undefined, requestId: commandIdOf(job) };
     const referred = await submitCommand(runById, RunCommand.fromPartial({ ...named, intent: 'REFER' }), context, requester);
@@ -79,7 +79,7 @@ export async function submitJob<Request>(
     if (!isProblem(there)) return there;
     const isTooOld = there.code === status.UNIMPLEMENTED || (there === referred && there.code === status.FAILED_PRECONDITION);
     const isOver = there.code === status.NOT_FOUND && !lacksJobDefinition(there);
-    if (!isOver && !isTooOld && !isHeldElsewhere(there)) return there;
+    if (!isOver && !isTooOld && !isReservedElsewhere(there)) return there;
     // These do not cut short the time for which an id is kept. The other rules take the id over.
     const keepsId = job.debounceMs > 0n || (sequence === undefined && !TAKING_OVER.includes(job.ifExists));
     const cleared = isOver

@@ -5,7 +5,7 @@ import type { State } from '../../../../core/engine/state/state.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
-import { idHold } from '../../../../core/protocol/values/run-id.ts';
+import { idReservation } from '../../../../core/protocol/values/run-id.ts';
 import { outputHead } from '../../../../core/protocol/values/run-output.ts';
 import { MemoryStore } from '../../store/memory-store.ts';
 import type { RowVisitor, StateBatch } from '../../store/state-store.ts';
@@ -48,7 +48,7 @@ async function commit(machine: StateMachine, store: MemoryStore, level?: number)
 
 function putHold(state: State, key: number, draw = key): void {
   const deadline = [-1, Number.MAX_SAFE_INTEGER][draw % 50] ?? 1_800_000_000_000 + (draw % 7) * 2 ** (draw % 36);
-  state.runIds.put(key, idHold.complete({ tenantId: TENANTS[draw % 3] ?? '', businessId: `id-${draw}`, deadline }));
+  state.runIds.put(key, idReservation.complete({ tenantId: TENANTS[draw % 3] ?? '', businessId: `id-${draw}`, deadline }));
 }
 
 /** Gives each table with summaries a row, which depends on `draw`. */
@@ -139,7 +139,7 @@ test('nothing is left of a block without rows, or of a tenant without rows in it
   const store = new MemoryStore();
   const machine = await start(store);
   const { runIds } = machine.engine.state;
-  for (const key of [1, 2, 5_000]) runIds.put(key, idHold.complete({ tenantId: `tenant-${key}` }));
+  for (const key of [1, 2, 5_000]) runIds.put(key, idReservation.complete({ tenantId: `tenant-${key}` }));
   await commit(machine, store);
   for (const key of [2, 5_000]) runIds.delete(key);
   await commit(machine, store);
