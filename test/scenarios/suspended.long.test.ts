@@ -4,7 +4,7 @@
  * and `SEEDS=N` so many random models.
  */
 import { expect, test } from 'vitest';
-import { heldCommandCommands } from '../../broker/src/core/engine/commands/deferred-command.ts';
+import { deferredCommandCommands } from '../../broker/src/core/engine/commands/deferred-command.ts';
 import { Engine } from '../../broker/src/core/engine/engine.ts';
 import type { Processing } from '../../broker/src/core/engine/processing/processing.ts';
 import type { Step } from '../../broker/src/core/engine/processing/step.ts';
@@ -38,7 +38,7 @@ function processSuspended(this: Engine, record: AnyRecord): Step {
   };
   change('SUSPEND');
   steps.push(processCommand.call(this, record));
-  heldCount += suspensions.held.size;
+  heldCount += suspensions.deferred.size;
   change('RESUME');
   for (let [key] = suspensions.releasable(1); key !== undefined; [key] = suspensions.releasable(1))
     run({ valueType: 'HELD_COMMAND', intent: 'RELEASE', key, value: valueTypes.HELD_COMMAND.codec.initial });
@@ -80,7 +80,7 @@ test('commands are held in these runs, and a release that forgets them is found'
   const beginning = { ...plain, lines: plain.lines.slice(0, 3) };
   const forget = (p: Processing, { key }: AnyRecord): void => void p.emit('HELD_COMMAND', 'RELEASED', key, {});
   heldCount = 0;
-  const broken = await withMember([heldCommandCommands, 'RELEASE', { value: forget, configurable: true }], () =>
+  const broken = await withMember([deferredCommandCommands, 'RELEASE', { value: forget, configurable: true }], () =>
     whileSuspended(() => playOnOurs(beginning)),
   );
   expect(heldCount).toBeGreaterThan(0);

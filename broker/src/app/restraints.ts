@@ -45,7 +45,7 @@ export function restraintsOf(partitions: readonly PartitionState[]): Restraints 
 }
 
 function suspendedKeysOf({ number, state }: PartitionState): string[] {
-  return [...state.suspensions.held.entries()]
+  return [...state.suspensions.deferred.entries()]
     .filter(([, { value }]) => value.kind === 'JOB' || value.kind === 'OUTCOME' || value.kind === 'TIMER')
     .map(([, { value }]) => String(wireKey(number, value.targetKey)));
 }

@@ -110,7 +110,7 @@ async function failAndResolve(processInstanceKey: string): Promise<void> {
 }
 
 /** Starts a worker, and resolves when it has a job. */
-function holdJob({ gatewayAddress: address }: Member): Promise<{ readonly signal: AbortSignal; finish(): Promise<unknown> }> {
+function deferJob({ gatewayAddress: address }: Member): Promise<{ readonly signal: AbortSignal; finish(): Promise<unknown> }> {
   return new Promise((held) => {
     const hold = (signal: AbortSignal): Promise<undefined> =>
       new Promise((complete) =>
@@ -255,7 +255,7 @@ describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
 
   test('a worker completes the job that it has held during a move', async () => {
     const processInstanceKey = await create({ text: 'x'.repeat(3_000_000) });
-    const [job, { userTaskKey }] = [await holdJob(member()), await find('user-tasks', processInstanceKey)];
+    const [job, { userTaskKey }] = [await deferJob(member()), await find('user-tasks', processInstanceKey)];
     await move(processInstanceKey, 0);
     await rest(member(), `user-tasks/${userTaskKey}/completion`);
     expect(job.signal.aborted).toBe(false);
@@ -265,7 +265,7 @@ describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
 
   test('a worker hears that its job was canceled after a move', async () => {
     const processInstanceKey = await create();
-    const job = await holdJob(member());
+    const job = await deferJob(member());
     await move(processInstanceKey, place === 'proxy' ? 0 : 1);
     await clientOf(member()).cancelInstance({ processInstanceKey });
     await expect.poll(() => String(job.signal.reason), WAIT).toMatch(/canceled/);
@@ -275,7 +275,7 @@ describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
 
 test('keys outlast their cluster', { timeout }, async () => {
   const processInstanceKey = await create();
-  const [job, { userTaskKey }] = [await holdJob(fleet.proxy), await find('user-tasks', processInstanceKey)];
+  const [job, { userTaskKey }] = [await deferJob(fleet.proxy), await find('user-tasks', processInstanceKey)];
   const other = await create();
   const { jobKey, elementInstanceKey } = await find('jobs', other);
   const middle = await move(other, 0);

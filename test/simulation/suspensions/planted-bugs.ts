@@ -2,7 +2,7 @@
 
 import { isQueueFull } from '../../../broker/src/core/engine/bpmn/suspension/deferral.ts';
 import { fullQueueCommands } from '../../../broker/src/core/engine/bpmn/suspension/full-queues.ts';
-import { heldCommandEvents } from '../../../broker/src/core/engine/state/appliers/suspension.ts';
+import { deferredCommandEvents } from '../../../broker/src/core/engine/state/appliers/suspension.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import { instanceSuspensionId, Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
@@ -11,20 +11,20 @@ import type { Bug, Outcome } from '../simulation.ts';
 import { CALM } from '../world/faults.ts';
 import { type Fixed, runSeed } from './world.ts';
 
-function newestHeldOf(this: Suspensions, processInstanceKey: number): number | undefined {
-  return this.heldOf(processInstanceKey).at(-1);
+function newestDeferredOf(this: Suspensions, processInstanceKey: number): number | undefined {
+  return this.deferredOf(processInstanceKey).at(-1);
 }
 
 function dropQueue(this: Suspensions, processInstanceKey: number): void {
-  for (const key of this.heldOf(processInstanceKey)) this.held.delete(key);
+  for (const key of this.deferredOf(processInstanceKey)) this.deferred.delete(key);
   this.table.delete(instanceSuspensionId(processInstanceKey));
 }
 
-const { HELD: hold } = heldCommandEvents;
+const { HELD: defer } = deferredCommandEvents;
 
-function holdUnlessFull(state: State, record: RecordOf<'HELD_COMMAND'>): void {
+function deferUnlessFull(state: State, record: RecordOf<'HELD_COMMAND'>): void {
   const { kind, valueType, processInstanceKey } = record.value;
-  if (kind !== 'EVENT' || valueType === 'MESSAGE' || !isQueueFull(state, processInstanceKey)) hold(state, record);
+  if (kind !== 'EVENT' || valueType === 'MESSAGE' || !isQueueFull(state, processInstanceKey)) defer(state, record);
 }
 
 interface PlantedSuspensionBug extends Bug {
@@ -46,7 +46,7 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
     name: 'the newest held command is released first',
     knobs: { signalShare: 0.1 },
     breaks: /has handled/,
-    member: replacing(Suspensions.prototype, 'firstHeldOf', newestHeldOf),
+    member: replacing(Suspensions.prototype, 'firstDeferredOf', newestDeferredOf),
   },
   {
     name: 'a new partition is not told what is suspended',
@@ -57,7 +57,7 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   {
     name: 'a job that was set aside is not put back',
     breaks: /do not end/,
-    member: replacing(heldCommandEvents, 'RELEASED', (state: State, { key }: AnyRecord) => state.suspensions.held.delete(key)),
+    member: replacing(deferredCommandEvents, 'RELEASED', (state: State, { key }: AnyRecord) => state.suspensions.deferred.delete(key)),
   },
   {
     name: 'the end of an instance drops its held messages',
@@ -69,7 +69,7 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
     name: 'a full queue drops signals',
     knobs: { hasSmallQueues: true, signalShare: 0.1 },
     breaks: /has handled|do not end/,
-    member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
+    member: replacing(deferredCommandEvents, 'HELD', deferUnlessFull),
   },
   {
     name: 'a queue with room still refuses',

@@ -5,7 +5,7 @@
  */
 
 import * as gateway from '@millrace/proto/gateway';
-import { HELD_EVENTS_MAX } from '../../../broker/src/core/engine/bpmn/suspension/deferral.ts';
+import { DEFERRED_EVENTS_MAX } from '../../../broker/src/core/engine/bpmn/suspension/deferral.ts';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
 import { Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
@@ -74,7 +74,7 @@ export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
     if (step.missing === undefined) operators.processed(this.config.partitionId, command.position, step);
     return step;
   });
-  const factor = knobs.hasSmallQueues ? HELD_EVENTS_MAX / SMALL_QUEUE : 1;
+  const factor = knobs.hasSmallQueues ? DEFERRED_EVENTS_MAX / SMALL_QUEUE : 1;
   const counted = method(Suspensions.prototype, 'countEventsOf', (sound, instanceKey) => sound(instanceKey) * factor);
   const script = async (): Promise<void> => {
     cluster.start(...cluster.members);

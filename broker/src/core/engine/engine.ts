@@ -260,7 +260,7 @@ export class Engine {
       );
     }
     const verdict = this.state.suspensions.isUsed ? gate(p, command) : undefined;
-    if (verdict !== undefined) return verdict === 'held' ? undefined : verdict;
+    if (verdict !== undefined) return verdict === 'deferred' ? undefined : verdict;
     const from = p.records.length;
     const refusal = processorOf(command.valueType, command.intent)(p, command);
     if (refusal === undefined) testConditions(p, from);

@@ -46,7 +46,7 @@ import { run } from './values/run.ts';
 import { runId } from './values/run-id.ts';
 import { runOutput } from './values/run-output.ts';
 import { schedule, scheduleList } from './values/schedule.ts';
-import { fullQueue, heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
+import { deferredCommand, fullQueue, instanceSuspension, suspension } from './values/suspension.ts';
 import { timeline } from './values/timeline.ts';
 import {
   compensationSubscription,
@@ -98,7 +98,7 @@ export const valueTypes = {
   CLOCK: clock,
   INSTANCE_SUSPENSION: instanceSuspension,
   SUSPENSION: suspension,
-  HELD_COMMAND: heldCommand,
+  HELD_COMMAND: deferredCommand,
   FULL_QUEUE: fullQueue,
   INSTANCE_MOVE: instanceMove,
   KEY_LOOKUP: keyLookup,

@@ -10,16 +10,16 @@ import { contextOf } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { decode } from '../routing/distribution.ts';
 
-type Held = Value<'HELD_COMMAND'>;
+type Deferred = Value<'HELD_COMMAND'>;
 
 /** Most entries that one step releases. */
 const RELEASED_AT_ONCE_MAX = 100;
 
-export const heldCommandCommands: Processors<'HELD_COMMAND'> = { RELEASE: release };
+export const deferredCommandCommands: Processors<'HELD_COMMAND'> = { RELEASE: release };
 
 function release(p: Processing, command: RecordOf<'HELD_COMMAND'>): Rejection | undefined {
   const { suspensions } = p.state;
-  const named = suspensions.held.get(command.key)?.value;
+  const named = suspensions.deferred.get(command.key)?.value;
   if (named === undefined) return rejection('NOT_FOUND', `Expected to release held command ${command.key}, but it is gone`);
   const heldBy = suspensionOf(p.state, named.processInstanceKey);
   if (heldBy !== undefined) {
@@ -31,40 +31,45 @@ function release(p: Processing, command: RecordOf<'HELD_COMMAND'>): Rejection | 
   return undefined;
 }
 
-/** What one step has held is released in one step, so that tokens take turns as they would have. */
+/** What one step has deferred is released in one step, so that tokens take turns as they would have. */
 function releaseOldest(p: Processing, processInstanceKey: number): void {
   const { suspensions, partition } = p.state;
   let sourcePosition: number | undefined;
   for (let left = RELEASED_AT_ONCE_MAX; left > 0; left--) {
-    const key = suspensions.firstHeldOf(processInstanceKey) ?? -1;
-    const held = suspensions.held.get(key)?.value;
-    sourcePosition ??= held?.sourcePosition;
-    if (held === undefined || held.sourcePosition !== sourcePosition || !p.hasRoom) return;
-    p.emit('HELD_COMMAND', 'RELEASED', key, { ...held, commandValue: new Uint8Array(0), variables: '{}' });
-    if (held.kind === 'EVENT') trigger(p, key, held);
-    else if (!partition.isBanned(processInstanceKey)) carryOut(p, held);
+    const key = suspensions.firstDeferredOf(processInstanceKey) ?? -1;
+    const deferred = suspensions.deferred.get(key)?.value;
+    sourcePosition ??= deferred?.sourcePosition;
+    if (deferred === undefined || deferred.sourcePosition !== sourcePosition || !p.hasRoom) return;
+    p.emit('HELD_COMMAND', 'RELEASED', key, { ...deferred, commandValue: new Uint8Array(0), variables: '{}' });
+    if (deferred.kind === 'EVENT') trigger(p, key, deferred);
+    else if (!partition.isBanned(processInstanceKey)) carryOut(p, deferred);
   }
 }
 
-function carryOut(p: Processing, held: Held): void {
+function carryOut(p: Processing, deferred: Deferred): void {
   // The job of an outcome waits for a worker again if the outcome is not possible any more.
-  const job = held.kind === 'JOB' || held.kind === 'OUTCOME' ? p.state.jobs.get(held.targetKey) : undefined;
+  const job = deferred.kind === 'JOB' || deferred.kind === 'OUTCOME' ? p.state.jobs.get(deferred.targetKey) : undefined;
   if (job !== undefined) announceJob(p, job.value);
-  if (held.kind === 'JOB') return;
-  const valueType = held.valueType as ValueTypeName;
-  p.followWhole(valueType, held.intent as CommandIntent<ValueTypeName>, held.targetKey, decode(valueType, held.commandValue) as never);
+  if (deferred.kind === 'JOB') return;
+  const valueType = deferred.valueType as ValueTypeName;
+  p.followWhole(
+    valueType,
+    deferred.intent as CommandIntent<ValueTypeName>,
+    deferred.targetKey,
+    decode(valueType, deferred.commandValue) as never,
+  );
 }
 
-function trigger(p: Processing, key: number, held: Held): void {
-  const context = p.state.partition.isBanned(held.processInstanceKey) ? undefined : contextOf(p, held.targetKey);
-  const event = context && p.models.element(context.instance.processDefinitionKey, held.elementId);
-  if (context !== undefined && event !== undefined && canTrigger(context, event)) triggerEvent(context, event, held.variables);
-  else if (held.valueType === 'MESSAGE') returnMessage(p, key, held);
-  else p.emitWhole('HELD_COMMAND', 'DISCARDED', key, held);
+function trigger(p: Processing, key: number, deferred: Deferred): void {
+  const context = p.state.partition.isBanned(deferred.processInstanceKey) ? undefined : contextOf(p, deferred.targetKey);
+  const event = context && p.models.element(context.instance.processDefinitionKey, deferred.elementId);
+  if (context !== undefined && event !== undefined && canTrigger(context, event)) triggerEvent(context, event, deferred.variables);
+  else if (deferred.valueType === 'MESSAGE') returnMessage(p, key, deferred);
+  else p.emitWhole('HELD_COMMAND', 'DISCARDED', key, deferred);
 }
 
-/** Publishes a message again for its process, with the time to live that it had left when it was held. */
-function returnMessage(p: Processing, key: number, held: Held): void {
-  p.emitWhole('HELD_COMMAND', 'RETURNED', key, held);
-  publishFromElement(p, key, { ...(decode('MESSAGE', held.commandValue) as Value<'MESSAGE'>), variables: held.variables });
+/** Publishes a message again for its process, with the time to live that it had left when it was deferred. */
+function returnMessage(p: Processing, key: number, deferred: Deferred): void {
+  p.emitWhole('HELD_COMMAND', 'RETURNED', key, deferred);
+  publishFromElement(p, key, { ...(decode('MESSAGE', deferred.commandValue) as Value<'MESSAGE'>), variables: deferred.variables });
 }

@@ -20,7 +20,7 @@ import { commandDistributionCommands } from './command-distribution.ts';
 import { conditionalEvaluationCommands } from './conditional-evaluation.ts';
 import { conditionalSubscriptionCommands } from './conditional-subscription.ts';
 import { decisionEvaluationCommands } from './decision-evaluation.ts';
-import { heldCommandCommands } from './deferred-command.ts';
+import { deferredCommandCommands } from './deferred-command.ts';
 import { deploymentCommands } from './deployment.ts';
 import { fleetCommands } from './fleet.ts';
 import { fleetCopyCommands } from './fleet-copy.ts';
@@ -99,7 +99,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   MESSAGE_CORRELATION: messageCorrelationCommands,
   INSTANCE_SUSPENSION: instanceSuspensionCommands,
   SUSPENSION: suspensionCommands,
-  HELD_COMMAND: heldCommandCommands,
+  HELD_COMMAND: deferredCommandCommands,
   FULL_QUEUE: fullQueueCommands,
   INSTANCE_MOVE: instanceMoveCommands,
   KEY_LOOKUP: keyLookupCommands,

@@ -5,7 +5,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
 import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
-import { collectPastSuspended, holdJob } from '../bpmn/suspension/deferral.ts';
+import { collectPastSuspended, deferJob } from '../bpmn/suspension/deferral.ts';
 import { withInputs } from '../jobs/inputs-header.ts';
 import { fencedHeaders, headersLength, withJournal } from '../jobs/job-headers.ts';
 import { leasePrefix } from '../jobs/lease-tokens.ts';
@@ -88,7 +88,7 @@ function collect(p: Processing, command: Command): Collected {
     const key = keys[index] as number;
     p.state.jobs.requireFrom(keys, index);
     const row = p.state.jobs.get(key);
-    if (row === undefined || holdJob(p, key, row.value) || passOver(p, command, key, row.value, collected)) continue;
+    if (row === undefined || deferJob(p, key, row.value) || passOver(p, command, key, row.value, collected)) continue;
     const isSuspect = row.value.lostLeases > 0;
     if (awaitChildren(p, key, row.value) || (isSuspect && (suspects ??= new Suspects(p, command.value)).postpone(key, row.value))) {
       collected.truncated = true;

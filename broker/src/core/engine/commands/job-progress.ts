@@ -1,4 +1,4 @@
-/** Processor of JOB_PROGRESS: lets the report of the present attempt pass to the history. A suspension does not hold it. */
+/** Processor of JOB_PROGRESS: lets the report of the present attempt pass to the history. A suspension does not defer it. */
 import { wireKey } from '../../protocol/key.ts';
 import { rejection } from '../../protocol/record.ts';
 import { lastAttempt } from '../jobs/attempt-numbers.ts';

@@ -12,7 +12,7 @@ import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../bpmn/lifecycle/trigger.ts';
 import { PRIORITY_MAX } from '../bpmn/lifecycle/user-task-plan.ts';
 import { continueUserTask, correctUserTask, denyTransition, isDeniable } from '../bpmn/lifecycle/user-tasks.ts';
-import { holdOutcome } from '../bpmn/suspension/deferral.ts';
+import { deferOutcome } from '../bpmn/suspension/deferral.ts';
 import { refuseWhenFull } from '../bpmn/suspension/gate.ts';
 import { noteReturn } from '../fleet/move/returned-jobs.ts';
 import { lastAttempt, renewedRetries, storedBackoffMs } from '../jobs/attempt-numbers.ts';
@@ -76,7 +76,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
         )
       : undefined;
   if (unknown !== undefined) return rejection('INVALID_ARGUMENT', unknown);
-  if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value)) return undefined;
+  if (dropsOutcome(p, command, row) || deferOutcome(context, command, row.value)) return undefined;
   withdrawEntries(p, command.key);
   const unread = unreadInput(p, command.key, row.value);
   // A completed run goes on under its id only from one of its steps.
@@ -357,7 +357,7 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
       `Expected to throw an error for job ${command.key}, but its element instance is not active or it is the job of a listener`,
     );
   }
-  if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value)) return undefined;
+  if (dropsOutcome(p, command, row) || deferOutcome(context, command, row.value)) return undefined;
   const { errorCode, errorMessage, variables } = command.value;
   const thrown = { ...row.value, errorCode, errorMessage: p.redacted(errorMessage), variables };
   const caught = findErrorCatch(context, errorCode);
@@ -404,7 +404,7 @@ export function completeTaskListenerJob(p: Processing, command: RecordOf<'JOB'>,
   const problem = listenerProblem(result, variables, isDeniable(task), task.state === 'CANCELING');
   if (problem !== undefined)
     return rejection('INVALID_ARGUMENT', `Expected to complete task listener job with key '${name}', but ${problem}`);
-  if (holdOutcome(context, command, row.value)) return undefined;
+  if (deferOutcome(context, command, row.value)) return undefined;
   withdrawEntries(p, command.key);
   p.answer(p.emit('JOB', 'COMPLETED', command.key, { ...row.value, variables, result }));
   if (result.denied) {
@@ -441,7 +441,7 @@ function openJob(p: Processing, command: Command, verb: string, states: readonly
   const row = p.state.jobs.get(key);
   const refused = (type: Rejection['type'], reason: string): Rejection =>
     rejection(type, `Expected to ${verb} job with key '${wireKey(p.config.partition, key)}', but ${reason}`);
-  // For all but the engine, a job whose outcome is held has ended, and one that is set aside still waits.
+  // For all but the engine, a job whose outcome is deferred has ended, and one that is set aside still waits.
   if (row === undefined || row.state === 'REPORTED') return refused('NOT_FOUND', 'no such job was found');
   if (isOfEndedAttempt(command, row.value)) return refused('NOT_FOUND', 'the attempt of this lease token has ended: drop it');
   const isWaiting = row.state === 'SUSPENDED' || row.state === 'PARKED' || isPostponed(row);

@@ -6,7 +6,7 @@
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { canTrigger } from '../bpmn/lifecycle/trigger.ts';
-import { isPreempted, isQueueFull, triggerOrHold } from '../bpmn/suspension/deferral.ts';
+import { isPreempted, isQueueFull, triggerOrDefer } from '../bpmn/suspension/deferral.ts';
 import { reportFullQueue } from '../bpmn/suspension/full-queues.ts';
 import { withholdAnswer } from '../fleet/move/subscriptions.ts';
 import { overflowOf } from '../journal/entries.ts';
@@ -113,7 +113,7 @@ function takeForJob(p: Processing, found: Found, offered: Command['value']): voi
 function take(p: Processing, found: Found, offered: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>, context: ElementContext): void {
   const value = accept(p, found, offered);
   const event = p.models.element(context.instance.processDefinitionKey, value.elementId);
-  triggerOrHold(context, event, value.variables, offered);
+  triggerOrDefer(context, event, value.variables, offered);
   const { processInstanceKey, tenantId, messageName: name, correlationKey } = value;
   // Only a subscription that stays open can bring more.
   if (!value.interrupting && offered.pairing === 0 && isQueueFull(p.state, processInstanceKey))

@@ -1,4 +1,4 @@
-/** Processors of RUN_OUTPUT. A suspension holds none of them. */
+/** Processors of RUN_OUTPUT. A suspension defers none of them. */
 import { wireKey } from '../../protocol/key.ts';
 import { rejection } from '../../protocol/record.ts';
 import { outputHead } from '../../protocol/values/run-output.ts';

@@ -9,7 +9,7 @@ import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { canTrigger } from '../bpmn/lifecycle/trigger.ts';
 import { spreadStart } from '../bpmn/messages/event-starts.ts';
-import { isQueueFull, triggerOrHold } from '../bpmn/suspension/deferral.ts';
+import { isQueueFull, triggerOrDefer } from '../bpmn/suspension/deferral.ts';
 import { refuseForFullQueue, reportFullQueue } from '../bpmn/suspension/full-queues.ts';
 import { contextOf } from '../processing/element-context.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
@@ -106,7 +106,7 @@ function triggerCatch(p: Processing, subscriptionKey: number, { variables, start
   }
   const context = contextOf(p, value.catchEventInstanceKey);
   const event = context && p.models.element(context.instance.processDefinitionKey, value.catchEventId);
-  if (event !== undefined && context !== undefined && canTrigger(context, event)) triggerOrHold(context, event, variables);
+  if (event !== undefined && context !== undefined && canTrigger(context, event)) triggerOrDefer(context, event, variables);
 }
 
 /** Sends a signal to the partitions that have not acknowledged it. */

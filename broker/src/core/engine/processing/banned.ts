@@ -45,6 +45,6 @@ function instanceOfJob(state: State, key: number): number {
 export function instanceToBan(state: State, command: AnyRecord): number {
   if (command.valueType === 'PROCESS_INSTANCE' && command.intent === 'CANCEL') return command.key;
   if (command.valueType === 'PROCESS_INSTANCE' || command.valueType === 'PROCESS_INSTANCE_BATCH') return command.value.processInstanceKey;
-  if (command.valueType === 'HELD_COMMAND') return state.suspensions.held.get(command.key)?.value.processInstanceKey ?? -1;
+  if (command.valueType === 'HELD_COMMAND') return state.suspensions.deferred.get(command.key)?.value.processInstanceKey ?? -1;
   return instanceOf(state, command);
 }

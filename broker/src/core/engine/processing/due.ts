@@ -26,7 +26,7 @@ export function dueCommands(
   const standsStill = isHeld || state.timeline.isPaused;
   const untilMs = standsStill ? Number.NEGATIVE_INFINITY : nowMs;
   for (const key of standsStill ? [] : state.suspensions.releasable(max)) {
-    const { processInstanceKey } = state.suspensions.held.get(key)?.value ?? { processInstanceKey: -1 };
+    const { processInstanceKey } = state.suspensions.deferred.get(key)?.value ?? { processInstanceKey: -1 };
     commands.push(dueCommand('HELD_COMMAND', 'RELEASE', key, { processInstanceKey }));
   }
   for (const key of state.fullQueues.checks.due(untilMs, max)) commands.push(dueCommand('FULL_QUEUE', 'CHECK', key));

@@ -219,7 +219,7 @@ function jobIntent(row: JobRow): 'CREATED' | 'DELAYED' | 'FAILED' | 'ERROR_THROW
   return row.state === 'FAILED' || row.state === 'ERROR_THROWN' || row.state === 'PARKED' ? row.state : 'CREATED';
 }
 
-/** Readers take a deadline that has not passed for a lease. A job keeps it if its outcome is held, or its worker has vanished. */
+/** Readers take a deadline that has not passed for a lease. A job keeps it if its outcome is deferred, or its worker has vanished. */
 function jobValue({ state, value }: JobRow, { timestampMs }: Moment): Value<'JOB'> {
   return state === 'REPORTED' || (state !== 'ACTIVATED' && value.deadline >= timestampMs) ? { ...value, deadline: -1 } : value;
 }

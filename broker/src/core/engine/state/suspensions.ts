@@ -15,7 +15,7 @@ export interface SuspensionRow {
 }
 
 /** One entry in the queue of an instance. */
-export interface HeldRow {
+export interface DeferredRow {
   readonly value: Value<'HELD_COMMAND'>;
 }
 
@@ -28,37 +28,37 @@ export function suspensionId({ kind, processInstanceKey, tenantId, name }: Omit<
   return kind === 'PROCESS_INSTANCE' ? instanceSuspensionId(processInstanceKey) : groupName(kind, tenantId, name);
 }
 
-/** Suspensions by their id, and held commands by instance and by the suspension that they wait for. */
+/** Suspensions by their id, and deferred commands by instance and by the suspension that they wait for. */
 export class Suspensions {
   readonly table: Table<string, SuspensionRow>;
-  readonly held: Table<number, HeldRow>;
+  readonly deferred: Table<number, DeferredRow>;
   readonly #ofKind;
   readonly #ofInstance;
   readonly #eventsOfInstance;
   readonly #ending;
   readonly #ofSuspension;
-  /** Ids of suspensions that have ended and still have held commands. */
+  /** Ids of suspensions that have ended and still have deferred commands. */
   readonly #ended = new Set<string>();
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('suspensions', undoLog);
-    this.held = new Table('held-commands', undoLog);
+    this.deferred = new Table('held-commands', undoLog);
     this.#ofKind = indexBy(this.table, ({ value }) => value.kind);
-    this.#ofInstance = indexBy(this.held, ({ value }) => value.processInstanceKey);
-    this.#eventsOfInstance = indexBy(this.held, ({ value }) =>
+    this.#ofInstance = indexBy(this.deferred, ({ value }) => value.processInstanceKey);
+    this.#eventsOfInstance = indexBy(this.deferred, ({ value }) =>
       value.kind === 'EVENT' || value.kind === 'CONDITION' ? value.processInstanceKey : undefined,
     );
-    this.#ending = indexBy(this.held, ({ value }) => (value.endsKey < 0 ? undefined : value.endsKey));
-    this.#ofSuspension = indexBy(this.held, ({ value }) => value.heldBy);
+    this.#ending = indexBy(this.deferred, ({ value }) => (value.endsKey < 0 ? undefined : value.endsKey));
+    this.#ofSuspension = indexBy(this.deferred, ({ value }) => value.heldBy);
     this.table.watch((id) => this.#check(id));
-    this.held.watch((_key, before, after) => {
+    this.deferred.watch((_key, before, after) => {
       for (const row of [before, after]) if (row !== undefined) this.#check(row.value.heldBy);
     });
   }
 
-  /** Whether any instance may be suspended or have held commands. While it is false, commands are not looked at. */
+  /** Whether any instance may be suspended or have deferred commands. While it is false, commands are not looked at. */
   get isUsed(): boolean {
-    return this.held.size > 0 || (this.table.size > 0 && this.table.size > this.#ofKind.count('JOB_TYPE'));
+    return this.deferred.size > 0 || (this.table.size > 0 && this.table.size > this.#ofKind.count('JOB_TYPE'));
   }
 
   hasJobType(tenantId: string, type: string): boolean {
@@ -81,26 +81,26 @@ export class Suspensions {
     return [...this.#ofKind.keys('PROCESS'), ...this.#ofKind.keys('JOB_TYPE')].flatMap((id) => this.table.get(id) ?? []);
   }
 
-  /** Keys of the held commands of an instance, oldest first. */
-  heldOf(processInstanceKey: number): readonly number[] {
+  /** Keys of the deferred commands of an instance, oldest first. */
+  deferredOf(processInstanceKey: number): readonly number[] {
     return this.#ofInstance.keys(processInstanceKey);
   }
 
-  firstHeldOf(processInstanceKey: number): number | undefined {
+  firstDeferredOf(processInstanceKey: number): number | undefined {
     return this.#ofInstance.first(processInstanceKey);
   }
 
-  /** Held messages, signals and tests of conditions. The size of the instance limits everything else. */
+  /** Deferred messages, signals and tests of conditions. The size of the instance limits everything else. */
   countEventsOf(processInstanceKey: number): number {
     return this.#eventsOfInstance.count(processInstanceKey);
   }
 
-  /** Whether a held command will complete or interrupt an element instance. */
+  /** Whether a deferred command will complete or interrupt an element instance. */
   isEnding(elementInstanceKey: number): boolean {
     return this.#ending.has(elementInstanceKey);
   }
 
-  /** At most `max` held commands whose suspension has ended, the oldest of each suspension first. */
+  /** At most `max` deferred commands whose suspension has ended, the oldest of each suspension first. */
   releasable(max: number): number[] {
     const keys: number[] = [];
     for (const id of this.#ended) for (const key of this.#ofSuspension.each(id)) if (keys.push(key) >= max) return keys;
@@ -115,10 +115,10 @@ export class Suspensions {
   /** An instance has ended, and with it its suspension and its queue. Messages stay until a release returns them, which is due at once. */
   instanceEnded(processInstanceKey: number): void {
     if (!this.isUsed) return;
-    for (const key of this.heldOf(processInstanceKey)) {
-      const value = this.held.get(key)?.value;
-      if (value?.valueType === 'MESSAGE') this.held.put(key, { value: { ...value, heldBy: '' } });
-      else this.held.delete(key);
+    for (const key of this.deferredOf(processInstanceKey)) {
+      const value = this.deferred.get(key)?.value;
+      if (value?.valueType === 'MESSAGE') this.deferred.put(key, { value: { ...value, heldBy: '' } });
+      else this.deferred.delete(key);
     }
     this.table.delete(instanceSuspensionId(processInstanceKey));
   }

@@ -37,7 +37,7 @@ export class ControlledCluster extends EngineCluster {
     return this.#change('SUSPEND', target);
   }
 
-  /** Lets a second pass, so that what was held is released. */
+  /** Lets a second pass, so that what was deferred is released. */
   resume(target: number | string): AnyRecord | undefined {
     const answer = this.#change('RESUME', target);
     this.pass(1);

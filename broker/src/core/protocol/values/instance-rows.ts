@@ -24,7 +24,7 @@ import { processMessageSubscription } from './message.ts';
 import { ELEMENT_TYPES, EVENT_TYPES, processInstanceCreation } from './process-instance.ts';
 import { outputHead, outputItem } from './run-output.ts';
 import { scheduleValue } from './schedule.ts';
-import { heldCommand, instanceSuspension } from './suspension.ts';
+import { deferredCommand, instanceSuspension } from './suspension.ts';
 import { compensationSubscription, conditionalSubscription, signalSubscription, timer } from './trigger.ts';
 
 /** A key of this partition, and the key that the same thing has or had on another one. */
@@ -84,7 +84,7 @@ export const instanceRows = shape({
   loopOutputs: list(shape({ key: key(), bodyKey: key(), loopCounter: int(), output: text() })),
   sizes: list(shape({ key: key(), rootKey: key(), elements: int(), bytes: int() })),
   suspensions: list(shape({ key: key(), value: instanceSuspension.codec })),
-  held: list(shape({ key: key(), value: heldCommand.codec })),
+  held: list(shape({ key: key(), value: deferredCommand.codec })),
   creations: list(shape({ key: key(), value: processInstanceCreation.codec, isCalled: flag() })),
   locks: list(shape({ key: key(), tenantId: text('<default>'), bpmnProcessId: text(), correlationKey: text() })),
   formerKeys: list(shape({ key: key(), pairs: list(keyPair), leased: list(key()) })),

@@ -27,27 +27,27 @@ export const instanceSuspension = valueType({ number: 236, level: 2, intents, fi
 export const suspension = valueType({ number: 237, level: 2, keyOwner: 'deployment', intents, fields: suspensionFields });
 
 /**
- * What is held: the activation of a JOB, the OUTCOME that a worker reported, a TIMER that is due, an EVENT (message or
+ * What is deferred: the activation of a JOB, the OUTCOME that a worker reported, a TIMER that is due, an EVENT (message or
  * signal), the test of a CONDITION, or the next STEP of the instance.
  */
-export const HELD_KINDS = ['JOB', 'OUTCOME', 'TIMER', 'EVENT', 'CONDITION', 'STEP'] as const;
+export const DEFERRED_KINDS = ['JOB', 'OUTCOME', 'TIMER', 'EVENT', 'CONDITION', 'STEP'] as const;
 
 /**
- * HELD_COMMAND: something has reached a suspended instance, and waits in its queue. The keys give the order. HELD
- * comes again when the entry changes. The receiver of an event may end before its turn: then a message is RETURNED to
+ * HELD_COMMAND is the stored name of a deferred command: something has reached a suspended instance, and waits in its queue. The keys give
+ * the order. HELD comes again when the entry changes. The receiver of an event may end before its turn: then a message is RETURNED to
  * the buffer, and a signal is DISCARDED.
  *
  * `heldBy`: the id of the suspension; empty if it only waits behind others. `targetKey`: the key of the command, or the
  * element instance of an event. `commandValue`: the value of the command in its binary form; of a message, the
  * one that returns it, without variables. `elementId`, `variables`: of an event. `endsKey`: the element instance that it
- * will certainly complete or interrupt. `sourcePosition`: of the command whose step has held it.
+ * will certainly complete or interrupt. `sourcePosition`: of the command whose step has deferred it.
  */
-export const heldCommand = valueType({
+export const deferredCommand = valueType({
   number: 238,
   level: 2,
   intents: { HELD: 0, RELEASE: 1, RELEASED: 2, DISCARDED: 3, RETURNED: 4 },
   fields: {
-    kind: enumValue(HELD_KINDS, 'STEP'),
+    kind: enumValue(DEFERRED_KINDS, 'STEP'),
     processInstanceKey: key(),
     heldBy: text(),
     targetKey: key(),

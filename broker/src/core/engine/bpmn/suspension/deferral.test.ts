@@ -194,8 +194,8 @@ describe('commands of people', () => {
     cluster.ask('PROCESS_INSTANCE', 'CANCEL', instance);
     cluster.ask('JOB', 'COMPLETE', cluster.take('tidy'));
     expect(cluster.elements('ELEMENT_TERMINATED')).toEqual(['work', 'process']);
-    const { held, table } = cluster.engines[0]?.state.suspensions ?? {};
-    expect([held?.size, table?.size]).toEqual([0, 0]);
+    const { deferred, table } = cluster.engines[0]?.state.suspensions ?? {};
+    expect([deferred?.size, table?.size]).toEqual([0, 0]);
   });
 
   test('a modification enters its elements, which go on after the resume', () => {

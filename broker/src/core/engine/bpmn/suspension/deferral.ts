@@ -1,5 +1,5 @@
 /**
- * Holds what reaches a suspended instance. A suspension itself is one row, whatever it covers: jobs, timers and events
+ * Defers what reaches a suspended instance. A suspension itself is one row, whatever it covers: jobs, timers and events
  * are set aside only when they would move the instance. `commands/deferred-command.ts` releases them in the same order.
  */
 import type { ExecutableElement } from '../../../model/executable.ts';
@@ -14,13 +14,13 @@ import { instanceSuspensionId } from '../../state/suspensions.ts';
 import { findErrorCatch } from '../lifecycle/catches.ts';
 import { triggerEvent } from '../lifecycle/trigger.ts';
 
-/** With so many held messages, signals and tests of conditions, clients cannot add further ones to an instance. */
-export const HELD_EVENTS_MAX = 1_000;
+/** With so many deferred messages, signals and tests of conditions, clients cannot add further ones to an instance. */
+export const DEFERRED_EVENTS_MAX = 1_000;
 
 /** An activation that has found no job looks no further when it has set so many aside. The next one goes on. */
-const JOBS_HELD_AT_ONCE_MAX = 1_000;
+const JOBS_DEFERRED_AT_ONCE_MAX = 1_000;
 
-type Held = Partial<Value<'HELD_COMMAND'>>;
+type Deferred = Partial<Value<'HELD_COMMAND'>>;
 type Offer = Value<'PROCESS_MESSAGE_SUBSCRIPTION'>;
 
 /** The id of a suspension that covers an instance: its own, that of its process, or one of a caller. */
@@ -35,24 +35,24 @@ export function suspensionOf({ suspensions, elements }: State, processInstanceKe
 }
 
 /**
- * What something from outside must wait for; undefined for nothing. After a resume it still waits behind what was held,
+ * What something from outside must wait for; undefined for nothing. After a resume it still waits behind what was deferred,
  * so that the order is kept.
  */
-export function holderOf(state: State, processInstanceKey: number): string | undefined {
+export function blockerOf(state: State, processInstanceKey: number): string | undefined {
   if (!state.suspensions.isUsed) return undefined;
   const id = suspensionOf(state, processInstanceKey);
   if (id !== undefined) return id;
-  const first = state.suspensions.firstHeldOf(processInstanceKey);
+  const first = state.suspensions.firstDeferredOf(processInstanceKey);
   return first === undefined ? undefined : '';
 }
 
 /** Appends to the queue of the instance of an element. */
-export function hold(p: Processing, { processInstanceKey, tenantId }: ElementInstanceRow, heldBy: string, held: Held): void {
-  p.emit('HELD_COMMAND', 'HELD', p.nextKey(), { ...held, processInstanceKey, tenantId, heldBy, sourcePosition: p.command.position });
+export function defer(p: Processing, { processInstanceKey, tenantId }: ElementInstanceRow, heldBy: string, deferred: Deferred): void {
+  p.emit('HELD_COMMAND', 'HELD', p.nextKey(), { ...deferred, processInstanceKey, tenantId, heldBy, sourcePosition: p.command.position });
 }
 
 /** The members of an entry that keep a command. */
-export function commandOf({ valueType, intent, key, value }: AnyRecord): Held {
+export function commandOf({ valueType, intent, key, value }: AnyRecord): Deferred {
   return { valueType, intent, targetKey: key, commandValue: encode(valueType, value) };
 }
 
@@ -63,35 +63,35 @@ function elementOfJob(p: Processing, job: Value<'JOB'>): ElementInstanceRow | un
 }
 
 /** Sets a job aside instead of activating it, and returns true, if its instance is suspended. */
-export function holdJob(p: Processing, key: number, job: Value<'JOB'>): boolean {
+export function deferJob(p: Processing, key: number, job: Value<'JOB'>): boolean {
   const heldBy = suspensionOf(p.state, job.processInstanceKey);
   const element = heldBy === undefined ? undefined : elementOfJob(p, job);
   if (heldBy === undefined || element === undefined) return false;
-  hold(p, element, heldBy, { kind: 'JOB', targetKey: key });
+  defer(p, element, heldBy, { kind: 'JOB', targetKey: key });
   return true;
 }
 
 /** Collects the jobs of an activation again while all that it finds are set aside. */
 export function collectPastSuspended<C extends { readonly jobKeys: readonly number[] }>(p: Processing, collect: () => C): C {
-  const { held } = p.state.suspensions;
-  const first = held.size;
+  const { deferred } = p.state.suspensions;
+  const first = deferred.size;
   for (;;) {
-    const before = held.size;
+    const before = deferred.size;
     const collected = collect();
-    if (collected.jobKeys.length > 0 || held.size === before || held.size - first >= JOBS_HELD_AT_ONCE_MAX) return collected;
+    if (collected.jobKeys.length > 0 || deferred.size === before || deferred.size - first >= JOBS_DEFERRED_AT_ONCE_MAX) return collected;
   }
 }
 
-/** Holds a valid COMPLETE or THROW_ERROR of a suspended instance, answers the worker, and returns true. */
-export function holdOutcome(context: ElementContext, command: RecordOf<'JOB'>, job: Value<'JOB'>): boolean {
+/** Defers a valid COMPLETE or THROW_ERROR of a suspended instance, answers the worker, and returns true. */
+export function deferOutcome(context: ElementContext, command: RecordOf<'JOB'>, job: Value<'JOB'>): boolean {
   const { p } = context;
   // Only a release queues such a command.
   if (!p.state.suspensions.isUsed || command !== p.command) return false;
-  const heldBy = holderOf(p.state, job.processInstanceKey);
+  const heldBy = blockerOf(p.state, job.processInstanceKey);
   if (heldBy === undefined || elementOfJob(p, job) === undefined) return false;
   const isError = command.intent === 'THROW_ERROR';
   const ended = isError ? findErrorCatch(context, command.value.errorCode)?.context : job.jobKind === 'BPMN_ELEMENT' ? context : undefined;
-  hold(p, context.instance, heldBy, {
+  defer(p, context.instance, heldBy, {
     kind: 'OUTCOME',
     endsKey: ended === undefined ? -1 : context.key,
     ...commandOf(command),
@@ -102,16 +102,16 @@ export function holdOutcome(context: ElementContext, command: RecordOf<'JOB'>, j
 
 /** Whether the queue of an instance has no room for another message, signal or test of a condition. */
 export function isQueueFull(state: State, processInstanceKey: number): boolean {
-  return state.suspensions.isUsed && state.suspensions.countEventsOf(processInstanceKey) >= HELD_EVENTS_MAX;
+  return state.suspensions.isUsed && state.suspensions.countEventsOf(processInstanceKey) >= DEFERRED_EVENTS_MAX;
 }
 
 /**
- * Whether something that is held will end an element instance, or a scope around it, before a message gets its turn.
+ * Whether something that is deferred will end an element instance, or a scope around it, before a message gets its turn.
  * Then the element must not take the message from others.
  */
 export function isPreempted({ p, instance }: ElementContext): boolean {
   const { suspensions, elements } = p.state;
-  if (suspensions.held.size === 0) return false;
+  if (suspensions.deferred.size === 0) return false;
   for (let row: ElementInstanceRow | undefined = instance; row !== undefined;) {
     if (suspensions.isEnding(row.key)) return true;
     row = elements.get(row.flowScopeKey < 0 ? row.parentElementInstanceKey : row.flowScopeKey);
@@ -129,19 +129,19 @@ export function endedBy({ key, element }: ElementContext, event: ExecutableEleme
 }
 
 /**
- * Triggers the event of a message or signal, or holds it while the instance is suspended, also beyond the limit of the
+ * Triggers the event of a message or signal, or defers it while the instance is suspended, also beyond the limit of the
  * queue. `offer`: that of a message.
  */
-export function triggerOrHold(context: ElementContext, event: ExecutableElement, variables: string, offer?: Offer): void {
+export function triggerOrDefer(context: ElementContext, event: ExecutableElement, variables: string, offer?: Offer): void {
   const { p, instance } = context;
-  const heldBy = holderOf(p.state, instance.processInstanceKey);
+  const heldBy = blockerOf(p.state, instance.processInstanceKey);
   if (heldBy === undefined) return triggerEvent(context, event, variables);
-  const held = { kind: 'EVENT', targetKey: context.key, elementId: event.id, variables, endsKey: endedBy(context, event) } as const;
-  hold(p, instance, heldBy, { ...held, ...(offer && returnOf(offer)) });
+  const deferred = { kind: 'EVENT', targetKey: context.key, elementId: event.id, variables, endsKey: endedBy(context, event) } as const;
+  defer(p, instance, heldBy, { ...deferred, ...(offer && returnOf(offer)) });
 }
 
 /** The members of an entry that return its message. Other processes have had the message, and its id is still taken. */
-function returnOf({ messageName: name, correlationKey, timeToLive, tenantId, bpmnProcessId: onlyProcessId }: Offer): Held {
+function returnOf({ messageName: name, correlationKey, timeToLive, tenantId, bpmnProcessId: onlyProcessId }: Offer): Deferred {
   const message = valueTypes.MESSAGE.codec.complete({ name, correlationKey, timeToLive, tenantId, onlyProcessId });
   return { valueType: 'MESSAGE', intent: 'PUBLISH', commandValue: encode('MESSAGE', message) };
 }

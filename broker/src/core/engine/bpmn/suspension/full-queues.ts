@@ -1,5 +1,5 @@
 /**
- * Bounds the queue of a suspended instance without losing anything. A message or signal that was accepted is always held.
+ * Bounds the queue of a suspended instance without losing anything. A message or signal that was accepted is always deferred.
  * When that fills the queue, the partitions that accept such events refuse further ones, and ask until there is room.
  * Each of these commands may be lost: the next event reports again, and the next check asks again.
  */
@@ -7,7 +7,7 @@ import { counterOfKey, wireKey } from '../../../protocol/key.ts';
 import { type Rejection, rejection } from '../../../protocol/record.ts';
 import { type Processing, type Processors, partitionIdOf } from '../../processing/processing.ts';
 import type { Awaited } from '../../state/full-queues.ts';
-import { HELD_EVENTS_MAX, isQueueFull } from './deferral.ts';
+import { DEFERRED_EVENTS_MAX, isQueueFull } from './deferral.ts';
 
 export const fullQueueCommands: Processors<'FULL_QUEUE'> = {
   NOTE(p, { value }) {
@@ -52,6 +52,6 @@ export function refuseForFullQueue(
   if (full === undefined) return undefined;
   return rejection(
     'INVALID_STATE',
-    `Expected to accept the ${kind.toLowerCase()} '${name}', but the suspended process instance ${full.processInstanceKey} waits for it and holds ${HELD_EVENTS_MAX} events already: resume or cancel that instance, and try again`,
+    `Expected to accept the ${kind.toLowerCase()} '${name}', but the suspended process instance ${full.processInstanceKey} waits for it and holds ${DEFERRED_EVENTS_MAX} events already: resume or cancel that instance, and try again`,
   );
 }

@@ -1,17 +1,17 @@
-/** Decides before each command whether a suspension lets it pass, holds it, or refuses it. */
+/** Decides before each command whether a suspension lets it pass, defers it, or refuses it. */
 import { wireKey } from '../../../protocol/key.ts';
 import { type AnyRecord, type RecordOf, type Rejection, rejection } from '../../../protocol/record.ts';
 import { contextOf } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { ElementInstanceRow } from '../../state/element-instances.ts';
-import { commandOf, endedBy, HELD_EVENTS_MAX, hold, holderOf, isQueueFull, suspensionOf } from './deferral.ts';
+import { blockerOf, commandOf, DEFERRED_EVENTS_MAX, defer, endedBy, isQueueFull, suspensionOf } from './deferral.ts';
 
 /** Undefined: the command is processed as always. */
-type Verdict = 'held' | Rejection | undefined;
+type Verdict = 'deferred' | Rejection | undefined;
 
 /**
  * Call it only while `state.suspensions.isUsed`. Terminations always pass, so a suspended instance can be cancelled.
- * Outcomes of jobs, messages and signals are held by their processors, once these have found them valid.
+ * Outcomes of jobs, messages and signals are deferred by their processors, once these have found them valid.
  */
 export function gate(p: Processing, command: AnyRecord): Verdict {
   const { state } = p;
@@ -19,53 +19,53 @@ export function gate(p: Processing, command: AnyRecord): Verdict {
     case 'PROCESS_INSTANCE':
       if (command.intent === 'CANCEL' || command.intent === 'TERMINATE_ELEMENT') return undefined;
       // A new instance has neither, so it begins, and stops at its start event.
-      return holdStep(p, command, state.elements.get(command.key) ?? state.elements.get(command.value.flowScopeKey));
+      return deferStep(p, command, state.elements.get(command.key) ?? state.elements.get(command.value.flowScopeKey));
     case 'PROCESS_INSTANCE_BATCH':
-      return command.intent === 'ACTIVATE' ? holdStep(p, command, state.elements.get(command.value.batchElementInstanceKey)) : undefined;
+      return command.intent === 'ACTIVATE' ? deferStep(p, command, state.elements.get(command.value.batchElementInstanceKey)) : undefined;
     case 'CONDITIONAL_SUBSCRIPTION':
-      return holdStep(p, command, state.elements.get(state.conditionalSubscriptions.get(command.key)?.value.elementInstanceKey ?? -1));
+      return deferStep(p, command, state.elements.get(state.conditionalSubscriptions.get(command.key)?.value.elementInstanceKey ?? -1));
     case 'TIMER':
-      return command.intent === 'TRIGGER' ? holdTimer(p, command) : undefined;
+      return command.intent === 'TRIGGER' ? deferTimer(p, command) : undefined;
     case 'USER_TASK':
-      if (command.intent === 'COMPLETE_TASK_LISTENER') return holdStep(p, command, state.elements.get(command.value.elementInstanceKey));
+      if (command.intent === 'COMPLETE_TASK_LISTENER') return deferStep(p, command, state.elements.get(command.value.elementInstanceKey));
       return refuse(p, state.userTasks.get(command.key)?.value.processInstanceKey, 'change a user task');
     case 'AD_HOC_SUB_PROCESS_INSTRUCTION':
       return refuse(p, state.elements.get(command.value.adHocSubProcessInstanceKey)?.processInstanceKey, 'change an ad-hoc sub-process');
     case 'VARIABLE_DOCUMENT':
       return refuseWhenFull(p, state.elements.get(command.value.scopeKey)?.processInstanceKey ?? -1);
     case 'PROCESS_INSTANCE_MIGRATION':
-      return migrateHeld(p, command);
+      return migrateDeferred(p, command);
     default:
       return undefined;
   }
 }
 
-function holdStep(p: Processing, command: AnyRecord, element: ElementInstanceRow | undefined): Verdict {
+function deferStep(p: Processing, command: AnyRecord, element: ElementInstanceRow | undefined): Verdict {
   if (element === undefined || element.state === 'TERMINATING') return undefined;
   const heldBy = suspensionOf(p.state, element.processInstanceKey);
   if (heldBy === undefined) return undefined;
-  hold(p, element, heldBy, { kind: command.valueType === 'CONDITIONAL_SUBSCRIPTION' ? 'CONDITION' : 'STEP', ...commandOf(command) });
-  return 'held';
+  defer(p, element, heldBy, { kind: command.valueType === 'CONDITIONAL_SUBSCRIPTION' ? 'CONDITION' : 'STEP', ...commandOf(command) });
+  return 'deferred';
 }
 
-function holdTimer(p: Processing, command: RecordOf<'TIMER'>): Verdict {
+function deferTimer(p: Processing, command: RecordOf<'TIMER'>): Verdict {
   const timer = p.state.timers.get(command.key);
   // Only a release queues such a command.
   if (timer === undefined || command !== p.command) return undefined;
   // Its entry settles, and the job is set aside when a worker asks for it.
   if (timer.value.entryKey >= 0) return undefined;
   if (timer.isHeld === true) return rejection('INVALID_STATE', `Expected to trigger timer ${command.key}, but it is held already`);
-  const heldBy = holderOf(p.state, timer.value.processInstanceKey);
+  const heldBy = blockerOf(p.state, timer.value.processInstanceKey);
   const context = heldBy === undefined ? undefined : contextOf(p, timer.value.elementInstanceKey);
   if (heldBy === undefined || context === undefined) return undefined;
   const endsKey = endedBy(context, p.models.element(timer.value.processDefinitionKey, timer.value.targetElementId));
-  hold(p, context.instance, heldBy, { kind: 'TIMER', endsKey, ...commandOf(command) });
-  return 'held';
+  defer(p, context.instance, heldBy, { kind: 'TIMER', endsKey, ...commandOf(command) });
+  return 'deferred';
 }
 
 /** A person is there to be told, so nothing needs to be kept. */
 function refuse(p: Processing, processInstanceKey = -1, action: string): Rejection | undefined {
-  const heldBy = holderOf(p.state, processInstanceKey);
+  const heldBy = blockerOf(p.state, processInstanceKey);
   if (heldBy === undefined) return undefined;
   const problem = heldBy === '' ? 'is being resumed: try again in a moment' : 'is suspended: resume it first';
   return rejection(
@@ -78,11 +78,11 @@ function refuse(p: Processing, processInstanceKey = -1, action: string): Rejecti
 export function refuseWhenFull(p: Processing, processInstanceKey: number): Rejection | undefined {
   if (!isQueueFull(p.state, processInstanceKey) || p.state.conditionalSubscriptions.countOfInstance(processInstanceKey) === 0)
     return undefined;
-  return refuse(p, processInstanceKey, `hold at most ${HELD_EVENTS_MAX} events for conditions`);
+  return refuse(p, processInstanceKey, `hold at most ${DEFERRED_EVENTS_MAX} events for conditions`);
 }
 
-/** Gives held events the ids of the target definition. If the migration is rejected, this is undone with it. */
-function migrateHeld(p: Processing, { value: migration }: RecordOf<'PROCESS_INSTANCE_MIGRATION'>): Verdict {
+/** Gives deferred events the ids of the target definition. If the migration is rejected, this is undone with it. */
+function migrateDeferred(p: Processing, { value: migration }: RecordOf<'PROCESS_INSTANCE_MIGRATION'>): Verdict {
   const { processInstanceKey, targetProcessDefinitionKey, mappingInstructions } = migration;
   const { suspensions, elements, definitions } = p.state;
   const refused = (problem: string): Rejection =>
@@ -92,15 +92,15 @@ function migrateHeld(p: Processing, { value: migration }: RecordOf<'PROCESS_INST
   if (instance === undefined || target === undefined) return undefined;
   if (target.bpmnProcessId !== instance.bpmnProcessId && suspensions.ofProcess(instance.tenantId, instance.bpmnProcessId) !== undefined)
     return refused(`it would leave the suspended process '${instance.bpmnProcessId}'. Suspend the instance and resume the process first.`);
-  for (const key of suspensions.heldOf(processInstanceKey)) {
-    const held = suspensions.held.get(key)?.value;
-    if (held?.intent === 'ACTIVATE_ELEMENT' && elements.get(held.targetKey) === undefined)
+  for (const key of suspensions.deferredOf(processInstanceKey)) {
+    const deferred = suspensions.deferred.get(key)?.value;
+    if (deferred?.intent === 'ACTIVATE_ELEMENT' && elements.get(deferred.targetKey) === undefined)
       return refused('it was suspended before an element that it has not entered yet. Resume it first.');
-    if (held?.kind !== 'EVENT' || elements.get(held.targetKey) === undefined) continue;
-    const elementId = mappingInstructions.find(({ sourceElementId }) => sourceElementId === held.elementId)?.targetElementId;
+    if (deferred?.kind !== 'EVENT' || elements.get(deferred.targetKey) === undefined) continue;
+    const elementId = mappingInstructions.find(({ sourceElementId }) => sourceElementId === deferred.elementId)?.targetElementId;
     if (elementId === undefined)
-      return refused(`a message or signal is held for '${held.elementId}'. Map this event, or resume the instance first.`);
-    p.emitWhole('HELD_COMMAND', 'HELD', key, { ...held, elementId });
+      return refused(`a message or signal is held for '${deferred.elementId}'. Map this event, or resume the instance first.`);
+    p.emitWhole('HELD_COMMAND', 'HELD', key, { ...deferred, elementId });
   }
   return undefined;
 }

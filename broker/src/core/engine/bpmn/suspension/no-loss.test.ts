@@ -4,7 +4,7 @@ import { eventSubProcess, file, message, path, referring, serviceTask, tag } fro
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../../../protocol/record.ts';
 import { ControlledCluster } from '../../testing/suspension.suite.ts';
-import { HELD_EVENTS_MAX } from './deferral.ts';
+import { DEFERRED_EVENTS_MAX } from './deferral.ts';
 
 const beside = { isInterrupting: 'false' };
 /** The process ends with its job. Until then it handles messages and signals. */
@@ -95,7 +95,7 @@ describe('a full queue', () => {
     const cluster = new ControlledCluster([MODEL], 2, delivery);
     const instance = cluster.create();
     cluster.suspend(instance);
-    for (let n = 0; n < HELD_EVENTS_MAX; n++) broadcast(cluster, 2);
+    for (let n = 0; n < DEFERRED_EVENTS_MAX; n++) broadcast(cluster, 2);
     losesReports = false;
     expect(broadcast(cluster, 2)?.intent).toBe('BROADCASTED');
     cluster.pass(5);
@@ -103,7 +103,7 @@ describe('a full queue', () => {
     expect(broadcast(cluster, 2, 'other')?.intent).toBe('BROADCASTED');
     cluster.resume(instance);
     cluster.pass(12);
-    expect(handlers(cluster, 'onSignal')).toHaveLength(HELD_EVENTS_MAX + 1);
+    expect(handlers(cluster, 'onSignal')).toHaveLength(DEFERRED_EVENTS_MAX + 1);
     expect([1, 2].map((id) => broadcast(cluster, id)?.intent)).toEqual(['BROADCASTED', 'BROADCASTED']);
     expect(cluster.engines.map(({ state }) => state.fullQueues.table.size)).toEqual([0, 0]);
   });
@@ -112,7 +112,7 @@ describe('a full queue', () => {
     const cluster = new ControlledCluster([MODEL], 3);
     const instance = cluster.create();
     cluster.suspend(instance);
-    for (let n = 0; n < HELD_EVENTS_MAX; n++) publish(cluster);
+    for (let n = 0; n < DEFERRED_EVENTS_MAX; n++) publish(cluster);
     const correlated = cluster.ask(
       'MESSAGE_CORRELATION',
       'CORRELATE',
@@ -125,6 +125,6 @@ describe('a full queue', () => {
     cluster.resume(instance);
     cluster.pass(12);
     expect(publish(cluster)?.intent).toBe('PUBLISHED');
-    expect(handlers(cluster)).toHaveLength(HELD_EVENTS_MAX + 1);
+    expect(handlers(cluster)).toHaveLength(DEFERRED_EVENTS_MAX + 1);
   });
 });

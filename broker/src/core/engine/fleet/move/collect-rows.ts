@@ -63,8 +63,8 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<Ins
   const { suspensions, processMessageSubscriptions: subscriptions, signalSubscriptions: signals, conditionalSubscriptions } = state;
   const itself = (key: number): number => key;
   const instances = instanceKeysOf({ elements });
-  const held = find(suspensions.held, instances, (key) => suspensions.heldOf(key));
-  // An element whose activation is held may have its trigger and its variables already.
+  const held = find(suspensions.deferred, instances, (key) => suspensions.deferredOf(key));
+  // An element whose activation is deferred may have its trigger and its variables already.
   const scopes = [...elements.map(({ key }) => key), ...held.map(({ value }) => value.targetKey).filter((key) => key >= 0)];
   requireAll(state, scopes);
   const incidents = find(state.incidents, scopes, (key) => state.incidents.ofElement(key));

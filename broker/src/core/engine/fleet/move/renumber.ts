@@ -45,16 +45,16 @@ export function adoptJobs({ jobs }: InstanceRows, source: number, deploymentPart
 
 function mapRows(rows: InstanceRows, map: KeyMap): InstanceRows {
   const mapped = mapKeys(instanceRows, rows, map) as InstanceRows;
-  return { ...mapped, held: mapped.held.map(({ key, value }) => ({ key, value: mapHeld(value, map) })) };
+  return { ...mapped, held: mapped.held.map(({ key, value }) => ({ key, value: mapDeferred(value, map) })) };
 }
 
-/** A held command also has keys in a text and in bytes. */
-function mapHeld(held: Value<'HELD_COMMAND'>, map: KeyMap): Value<'HELD_COMMAND'> {
-  const suspended = Number(held.heldBy);
-  const heldBy = held.heldBy === instanceSuspensionId(suspended) ? instanceSuspensionId(map(suspended)) : held.heldBy;
-  if (held.valueType === '') return { ...held, heldBy };
-  const type = held.valueType as ValueTypeName;
-  return { ...held, heldBy, commandValue: encode(type, mapKeys(valueTypes[type].codec, decode(type, held.commandValue), map)) };
+/** A deferred command also has keys in a text and in bytes. */
+function mapDeferred(deferred: Value<'HELD_COMMAND'>, map: KeyMap): Value<'HELD_COMMAND'> {
+  const suspended = Number(deferred.heldBy);
+  const heldBy = deferred.heldBy === instanceSuspensionId(suspended) ? instanceSuspensionId(map(suspended)) : deferred.heldBy;
+  if (deferred.valueType === '') return { ...deferred, heldBy };
+  const type = deferred.valueType as ValueTypeName;
+  return { ...deferred, heldBy, commandValue: encode(type, mapKeys(valueTypes[type].codec, decode(type, deferred.commandValue), map)) };
 }
 
 function mapKeys({ kind, initial, fields, item }: Field<unknown>, value: unknown, map: KeyMap): unknown {

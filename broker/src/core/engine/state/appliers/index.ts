@@ -34,7 +34,7 @@ import { plainRunEvents } from './plain-run.ts';
 import { instanceCreated, processInstanceEvents, runJoined, variableEvents } from './process-instance.ts';
 import { jobProgressEvents, runOutputEvents } from './run-output.ts';
 import { scheduleEvents } from './schedule.ts';
-import { fullQueueEvents, heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
+import { deferredCommandEvents, fullQueueEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
   compensationSubscriptionEvents,
   conditionalSubscriptionEvents,
@@ -105,7 +105,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   },
   INSTANCE_SUSPENSION: instanceSuspensionEvents,
   SUSPENSION: suspensionEvents,
-  HELD_COMMAND: heldCommandEvents,
+  HELD_COMMAND: deferredCommandEvents,
   FULL_QUEUE: fullQueueEvents,
   INSTANCE_MOVE: instanceMoveEvents,
   KEY_LOOKUP: { LOCATED: noStateChange },

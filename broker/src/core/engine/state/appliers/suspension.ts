@@ -1,4 +1,4 @@
-/** Appliers of suspensions and of held commands. */
+/** Appliers of suspensions and of deferred commands. */
 import type { Value } from '../../../protocol/value-types.ts';
 import type { State } from '../state.ts';
 import { suspensionId } from '../suspensions.ts';
@@ -23,13 +23,13 @@ export const suspensionEvents: Appliers<'SUSPENSION'> = {
 };
 
 /** Appliers of HELD_COMMAND. */
-export const heldCommandEvents: Appliers<'HELD_COMMAND'> = {
+export const deferredCommandEvents: Appliers<'HELD_COMMAND'> = {
   HELD(state, { key, value }) {
-    if (!state.suspensions.held.has(key)) setAside(state, value);
-    state.suspensions.held.put(key, { value });
+    if (!state.suspensions.deferred.has(key)) setAside(state, value);
+    state.suspensions.deferred.put(key, { value });
   },
   RELEASED(state, { key, value }) {
-    state.suspensions.held.delete(key);
+    state.suspensions.deferred.delete(key);
     putBack(state, value);
   },
   DISCARDED: noStateChange,
@@ -42,7 +42,7 @@ export const fullQueueEvents: Appliers<'FULL_QUEUE'> = {
   CLEARED: (state, { key }) => state.fullQueues.table.delete(key),
 };
 
-/** The state of a job while something of this kind is held for it. */
+/** The state of a job while something of this kind is deferred for it. */
 const JOB_STATES = { JOB: 'SUSPENDED', OUTCOME: 'REPORTED' } as const;
 
 /** Takes a job from its queue or its lease, and a timer from the due dates. */
