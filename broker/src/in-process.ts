@@ -11,7 +11,7 @@ import { loggedOutcomes } from './app/parts/logged-outcomes.ts';
 import { type PartitionState, type Restraints, restraintsOf } from './app/restraints.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { recordJson, recordOrigin } from './core/protocol/record-json.ts';
-import type { LogHolds } from './shell/partition/replica/log-holds.ts';
+import type { LogRetentions } from './shell/partition/replica/log-retentions.ts';
 import type { OpenedPartition, OpenPartitionOptions } from './shell/partition/replica/open-options.ts';
 import { openPartition } from './shell/partition/replica/open-partition.ts';
 import type { JobDemand, JobSubscription, RecordReader } from './shell/partition/replica/partition.ts';
@@ -123,18 +123,18 @@ async function startInMemory({ partitions = 1, timeZone = 'UTC', history }: InPr
   });
   const demands = new Demands();
   const states: (() => PartitionState)[] = [];
-  const holds = new Map<number, Pick<LogHolds, 'add'>>();
+  const retentions = new Map<number, Pick<LogRetentions, 'add'>>();
   const broker = await startBrokerWith(loggedOutcomes, config, {
     platform: { ...systemPlatform, disk: createSimDisk() },
     openPartition: async (options: OpenPartitionOptions) => {
       const inMemory = { ...options, segmentBytes: SEGMENT_BYTES };
       const opened = await openPartition(inMemory, () => Promise.resolve({ store: new MemoryStore() }));
       if (!isProblem(opened)) states.push(() => ({ id: options.id, number: options.number, state: opened.state() }));
-      if (!isProblem(opened)) holds.set(options.id, opened.holds);
+      if (!isProblem(opened)) retentions.set(options.id, opened.retentions);
       return observed(opened, demands);
     },
   });
-  return inProcess(broker, demands, holds, () => restraintsOf(states.map((state) => state())));
+  return inProcess(broker, demands, retentions, () => restraintsOf(states.map((state) => state())));
 }
 
 /** The open demands for jobs. Tells its listeners when they change. */
@@ -174,7 +174,7 @@ class Demands {
 function inProcess(
   broker: Broker,
   demands: Demands,
-  holds: ReadonlyMap<number, Pick<LogHolds, 'add'>>,
+  retentions: ReadonlyMap<number, Pick<LogRetentions, 'add'>>,
   restraints: () => Restraints,
 ): InProcessBroker {
   const feeds = broker.partitions.map((partition) => ({
@@ -184,7 +184,9 @@ function inProcess(
     command: 0,
   }));
   for (const { partition, reader } of feeds)
-    holds.get(partition.id)?.add('test', { neededAfter: () => reader.nextPosition - 1, bytesMax: UNREAD_BYTES_MAX, breaksOnPurge: true });
+    retentions
+      .get(partition.id)
+      ?.add('test', { neededAfter: () => reader.nextPosition - 1, bytesMax: UNREAD_BYTES_MAX, breaksOnPurge: true });
   return {
     address: broker.gatewayAddress,
     managementAddress: broker.managementAddress,

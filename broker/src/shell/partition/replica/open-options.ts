@@ -17,7 +17,7 @@ import type { DiskClaims } from './budgets/disk-claims.ts';
 import type { MemoryBudget } from './budgets/memory-budget.ts';
 import type { JobWaits } from './jobs/job-waits.ts';
 import type { LeaseHolders } from './jobs/lease-holders.ts';
-import type { LogHolds } from './log-holds.ts';
+import type { LogRetentions } from './log-retentions.ts';
 import type { Partition } from './partition.ts';
 import type { LastLeader, OtherReplica } from './raft/leader-hand-over.ts';
 import type { Members } from './raft/raft-file.ts';
@@ -141,7 +141,7 @@ export interface OpenPartitionOptions {
    * behind it is kept. Default: no exporter needs any.
    */
   readonly exportedPosition?: (() => number) | undefined;
-  /** See `LogHold.explain`, for these exporters. */
+  /** See `LogRetention.explain`, for these exporters. */
   readonly explainExporters?: ((position: number) => readonly string[]) | undefined;
   /** Like {@link exportedPosition}, for the alerts to a chat. Their log never takes the room of new work. */
   readonly alertedPosition?: (() => number) | undefined;
@@ -207,7 +207,7 @@ export type OpenedPartition =
       /** The committed batches as they are, for the archive. */
       readonly committedLog: CommittedLog;
       /** Keeps the log for a reader. */
-      readonly holds: Pick<LogHolds, 'add'>;
+      readonly retentions: Pick<LogRetentions, 'add'>;
       /**
        * The rows of the store, for `StateStore.paste`. They have the effects of all commands up to the position, and those
        * are committed. The position is some seconds old; 0 while nothing is stored. Rejects when the store cannot be read.

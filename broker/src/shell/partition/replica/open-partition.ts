@@ -52,7 +52,7 @@ export async function openPartition(
     snapshotPiece: (member, request) => replica.sender.piece(member, request),
     exportSource: replica.exportSource,
     committedLog: replica,
-    holds: replica.holds,
+    retentions: replica.retentions,
     storedState: () => replica.storedState(),
     diskState: () => replica.diskState,
     leases: (gateway) => leasesOfGateway(replica.state, gateway),

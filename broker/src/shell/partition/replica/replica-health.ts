@@ -7,7 +7,7 @@ import { measureSpace } from '../../platform/disk.ts';
 import type { Log } from '../log/log.ts';
 import type { StateStore } from '../store/state-store.ts';
 import { DiskMonitor } from './disk-monitor.ts';
-import type { LogHolds } from './log-holds.ts';
+import type { LogRetentions } from './log-retentions.ts';
 import type { OpenPartitionOptions } from './open-options.ts';
 import type { PartitionStatus } from './partition.ts';
 
@@ -36,7 +36,7 @@ export class ReplicaHealth {
   #isReplicationStopped = false;
   readonly #pileWarnedAtMs = new Map<string, number>();
 
-  constructor(options: OpenPartitionOptions, log: () => Log, store: () => StateStore, holds: LogHolds) {
+  constructor(options: OpenPartitionOptions, log: () => Log, store: () => StateStore, retentions: LogRetentions) {
     this.#options = options;
     const { id, metrics, platform, budgets } = options;
     const { clock, timers } = platform;
@@ -57,7 +57,7 @@ export class ReplicaHealth {
         }),
       claims: budgets?.disk,
       // Neither the last segment nor what the store lacks could be deleted anyway.
-      cause: () => holds.explain(Math.min(store().durablePosition + 1, log().firstPositionWithin(0)), log()),
+      cause: () => retentions.explain(Math.min(store().durablePosition + 1, log().firstPositionWithin(0)), log()),
       clock,
       timers,
       metrics,

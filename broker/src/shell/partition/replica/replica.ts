@@ -25,7 +25,7 @@ import { LeaderTime } from './leader/leader-time.ts';
 import { CLOSING_REASON } from './leader/loop-phase.ts';
 import type { PartitionLoop } from './leader/partition-loop.ts';
 import { Requests } from './leader/requests.ts';
-import type { LogHolds } from './log-holds.ts';
+import type { LogRetentions } from './log-retentions.ts';
 import type { OpenPartitionOptions, OpenPartitionProblem } from './open-options.ts';
 import type { Answer, Partition, PartitionStatus } from './partition.ts';
 import { Pin } from './pin.ts';
@@ -53,7 +53,7 @@ export class Replica implements Partition, CommittedLog {
   readonly number: number;
   /** The records and the state for exporters on this broker. */
   readonly exportSource: ExportSource;
-  readonly holds: LogHolds;
+  readonly retentions: LogRetentions;
   readonly dispatch: JobDispatch;
   readonly consensus: Consensus;
   readonly sender: SnapshotSender;
@@ -85,7 +85,7 @@ export class Replica implements Partition, CommittedLog {
       snapshots: { logDeleted: () => this.consensus.logDeleted(), wake },
       failed: (reason) => this.#fail(reason),
     });
-    this.holds = this.#contents.holds;
+    this.retentions = this.#contents.retentions;
     this.#health = this.#contents.health;
     this.sender = new SnapshotSender({ timers, store: () => this.#contents.store, ended: (to) => this.consensus.snapshotEnded(to) });
     this.dispatch = new JobDispatch({
@@ -454,8 +454,8 @@ export class Replica implements Partition, CommittedLog {
     const bytesMax = keptLogBytes + this.log.segmentFrameBytes;
     const { disk } = this.#health;
     const { explainExporters = () => [], alertedPosition = () => Number.MAX_SAFE_INTEGER } = this.#options;
-    this.holds.add('exporters', { neededAfter: () => this.#exportedPosition(), explain: explainExporters });
-    this.holds.add('alerts', {
+    this.retentions.add('exporters', { neededAfter: () => this.#exportedPosition(), explain: explainExporters });
+    this.retentions.add('alerts', {
       neededAfter: alertedPosition,
       get bytesMax(): number {
         return disk.commandBytes;
@@ -463,8 +463,8 @@ export class Replica implements Partition, CommittedLog {
       breaksOnFullDisk: true,
       breaksOnPurge: true,
     });
-    this.holds.add('transfers', { neededAfter: () => this.sender.keptPosition });
-    this.holds.add('followers', {
+    this.retentions.add('transfers', { neededAfter: () => this.sender.keptPosition });
+    this.retentions.add('followers', {
       neededAfter: () => (this.consensus.isAlone ? Number.MAX_SAFE_INTEGER : 0),
       // Only whole segments are kept, and the newest one may have just begun. They must not take the room of new work.
       get bytesMax(): number {

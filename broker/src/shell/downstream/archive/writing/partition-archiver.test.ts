@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { packEntries } from '../../../partition/log/batch.ts';
-import type { LogHolds } from '../../../partition/replica/log-holds.ts';
+import type { LogRetentions } from '../../../partition/replica/log-retentions.ts';
 import { isRecord } from '../../../partition/replica/raft/raft-entries.ts';
 import { ReplicaGroup } from '../../../partition/replica/testing/replica-group.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
@@ -99,7 +99,7 @@ test('new leaders go on without a gap, while the store fails and loses answers',
   for (let round = 0; round < 3; round++) {
     store.fault = () => (['refused', 'lostAnswer', { delayMs: 700 }] as const)[random.uint32() % 12];
     await work(5);
-    // Only the holds of the followers keep the log of this time.
+    // Only the retentions of the followers keep the log of this time.
     store.fault = () => 'refused';
     await work(round === 0 ? 40 : 2);
     const leader = await group.leader();
@@ -121,10 +121,10 @@ test('without a bound, the log waits for a store that is down, also on a full di
   await work(2);
   store.fault = () => 'refused';
   await work(44);
-  const holds = group.running(1).holds as LogHolds;
+  const retentions = group.running(1).retentions as LogRetentions;
   const { log } = group.running(1).committedLog;
-  expect(holds.releasedPosition(log, true)).toBeLessThan(20);
-  expect(holds.explain(log.lastPosition, log)).toContain('kept for the archive');
+  expect(retentions.releasedPosition(log, true)).toBeLessThan(20);
+  expect(retentions.explain(log.lastPosition, log)).toContain('kept for the archive');
   store.fault = () => undefined;
   await work(6);
   expect(await read()).toMatchObject({ missing: [], reasons: [['origin']], ranges: { length: 1 } });

@@ -104,7 +104,7 @@ export class PartitionArchiver {
   #cancel: Cancel;
   #isClosed = false;
 
-  /** Its hold on the log lasts as long as the replica, because a replica also deletes log when it closes. */
+  /** Its retention on the log lasts as long as the replica, because a replica also deletes log when it closes. */
   constructor(parts: ArchiverParts, replica: ArchivedReplica, inTurn: InTurn = (run) => run(), activity?: Activity) {
     this.#parts = parts;
     this.#replica = replica;
@@ -113,7 +113,7 @@ export class PartitionArchiver {
     this.#openedAtMs = parts.platform.clock.monotonicMs();
     const { backlogBytesMax: bytesMax } = parts.settings;
     const bound = bytesMax === undefined ? { explain: () => [HOLDS_LOG] } : { bytesMax, breaksOnFullDisk: true };
-    replica.holds.add('archive', { neededAfter: () => this.#position, ...bound });
+    replica.retentions.add('archive', { neededAfter: () => this.#position, ...bound });
     this.#cancel = parts.platform.timers.schedule(0, () => void this.#look());
   }
 

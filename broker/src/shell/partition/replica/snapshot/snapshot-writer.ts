@@ -12,7 +12,7 @@ import type { Cancel, Timers } from '../../../platform/timers.ts';
 import type { Log } from '../../log/log.ts';
 import type { StateBatch, StateStore, StoreProblem } from '../../store/state-store.ts';
 import { StoreShrinker } from '../budgets/store-shrinker.ts';
-import type { LogHolds } from '../log-holds.ts';
+import type { LogRetentions } from '../log-retentions.ts';
 import type { ReplicaHealth } from '../replica-health.ts';
 import type { Purge } from '../state/purge.ts';
 import type { StateMachine } from '../state/state-machine.ts';
@@ -49,7 +49,7 @@ export interface SnapshotWriterParts {
   readonly store: StateStore;
   readonly timers: Timers;
   readonly clock: Clock;
-  readonly holds: LogHolds;
+  readonly retentions: LogRetentions;
   readonly health: ReplicaHealth;
   readonly purge: Purge;
   /** Called when the log was deleted up to its new first position. */
@@ -271,10 +271,10 @@ export class SnapshotWriter {
   }
 
   async #deleteLog(): Promise<void> {
-    const { log, store, holds, health } = this.#parts;
+    const { log, store, retentions, health } = this.#parts;
     const { firstPosition } = log;
-    const deleted = await log.deleteBefore(Math.min(store.durablePosition, holds.releasedPosition(log, health.disk.isFull)) + 1);
-    holds.logShortened(firstPosition, log);
+    const deleted = await log.deleteBefore(Math.min(store.durablePosition, retentions.releasedPosition(log, health.disk.isFull)) + 1);
+    retentions.logShortened(firstPosition, log);
     if (!isProblem(deleted)) this.#parts.logDeleted();
     else if (deleted.kind !== 'closed') this.#parts.health.storeFailed(deleted.problem);
   }

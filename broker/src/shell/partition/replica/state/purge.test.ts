@@ -55,7 +55,7 @@ test('further erasures do not put a purge off, and share theirs', async () => {
 
 test('a reader that needs the log keeps it, and is named', async () => {
   const group = await alone();
-  const release = group.running(1).holds.add('archive', { neededAfter: () => 1 });
+  const release = group.running(1).retentions.add('archive', { neededAfter: () => 1 });
   const position = await erase(group);
   await group.scheduler.runFor(PURGE_START_MS_MAX);
   expect(group.messages.filter((text) => text.includes('erased'))).toEqual([expect.stringContaining('kept for its archive')]);

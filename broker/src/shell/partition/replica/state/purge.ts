@@ -4,7 +4,7 @@ import type { Log } from '../../log/log.ts';
 import { diskFailure } from '../../log/problem.ts';
 import { purgeBefore } from '../../log/purge.ts';
 import type { StateStore } from '../../store/state-store.ts';
-import type { LogHolds } from '../log-holds.ts';
+import type { LogRetentions } from '../log-retentions.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 import type { ReplicaHealth } from '../replica-health.ts';
 
@@ -17,7 +17,7 @@ export interface PurgeParts {
   readonly options: Pick<OpenPartitionOptions, 'id' | 'log' | 'platform'>;
   readonly log: Log;
   readonly store: StateStore;
-  readonly holds: LogHolds;
+  readonly retentions: LogRetentions;
   readonly health: ReplicaHealth;
   /** Called when the log has a new first position. */
   logDeleted(): void;
@@ -27,7 +27,7 @@ export class Purge {
   readonly #parts: PurgeParts;
   /** Up to which erasure both are purged. Undefined until there is one. */
   #position: number | undefined;
-  /** The same for the store, which does not wait for the holds on the log. */
+  /** The same for the store, which does not wait for the retentions on the log. */
   #storePosition = 0;
   #isRunning = false;
   #isStopped = false;
@@ -57,7 +57,7 @@ export class Purge {
   }
 
   async #run(position: number): Promise<void> {
-    const { options, log, store, holds, health } = this.#parts;
+    const { options, log, store, retentions, health } = this.#parts;
     this.#position ??= Math.max(0, ...this.#marks().map((name) => Number(name.slice(MARK.length)) || 0));
     // The state of another replica may be ahead of the log.
     if (position <= this.#position || position > log.flushedPosition) return;
@@ -68,12 +68,12 @@ export class Purge {
       this.#storePosition = position;
     }
     if (this.#isStopped) return;
-    const held = position > log.firstPosition ? holds.against(position, log) : [];
-    if (held.length > 0) return this.#waits(`the log is kept for its ${held.join(' and ')}${holds.explain(position, log)}`);
+    const held = position > log.firstPosition ? retentions.against(position, log) : [];
+    if (held.length > 0) return this.#waits(`the log is kept for its ${held.join(' and ')}${retentions.explain(position, log)}`);
     const { firstPosition } = log;
     const problem = await purgeBefore(log, position);
     if (this.#isStopped) return;
-    holds.logShortened(firstPosition, log);
+    retentions.logShortened(firstPosition, log);
     this.#parts.logDeleted();
     if (problem !== undefined) return this.#refused(problem.problem);
     for (const name of this.#marks()) log.disk.remove(`${log.directory}/${name}`);

@@ -7,7 +7,7 @@ import type { Entry, SnapshotState } from '../../../../core/raft/types.ts';
 import { Pieces, turn } from '../../../platform/event-loop.ts';
 import type { Log } from '../../log/log.ts';
 import type { StateStore } from '../../store/state-store.ts';
-import { LogHolds } from '../log-holds.ts';
+import { LogRetentions } from '../log-retentions.ts';
 import type { OpenPartitionOptions, OpenPartitionProblem } from '../open-options.ts';
 import { entryOf } from '../raft/raft-entries.ts';
 import { ReplicaHealth } from '../replica-health.ts';
@@ -30,7 +30,7 @@ export interface ReplicaContentsParts {
 }
 
 export class ReplicaContents {
-  readonly holds = new LogHolds();
+  readonly retentions = new LogRetentions();
   readonly health: ReplicaHealth;
   readonly #parts: ReplicaContentsParts;
   readonly #pieces: Pieces;
@@ -57,7 +57,7 @@ export class ReplicaContents {
       parts.options,
       () => this.#log,
       () => this.#store,
-      this.holds,
+      this.retentions,
     );
     this.#purge = this.#createPurge();
     this.#snapshots = this.#createSnapshotWriter();
@@ -212,7 +212,7 @@ export class ReplicaContents {
     this.#countLeases();
     this.#purge = this.#createPurge();
     this.#snapshots = this.#createSnapshotWriter();
-    this.holds.logShortened(firstPosition, data.log);
+    this.retentions.logShortened(firstPosition, data.log);
     return data.log;
   }
 
@@ -223,15 +223,15 @@ export class ReplicaContents {
 
   #createPurge(): Purge {
     const { options, snapshots } = this.#parts;
-    const { holds, health } = this;
-    return new Purge({ options, holds, health, log: this.#log, store: this.#store, logDeleted: snapshots.logDeleted });
+    const { retentions, health } = this;
+    return new Purge({ options, retentions, health, log: this.#log, store: this.#store, logDeleted: snapshots.logDeleted });
   }
 
   #createSnapshotWriter(): SnapshotWriter {
     const { options, snapshots } = this.#parts;
     const { timers, clock } = options.platform;
-    const { holds, health } = this;
+    const { retentions, health } = this;
     const contents = { machine: this.#machine, log: this.#log, store: this.#store, purge: this.#purge };
-    return new SnapshotWriter({ ...snapshots, ...contents, holds, health, timers, clock });
+    return new SnapshotWriter({ ...snapshots, ...contents, retentions, health, timers, clock });
   }
 }

@@ -1,7 +1,7 @@
-/** Tests the holds on the log of a replica that runs. */
+/** Tests the retentions on the log of a replica that runs. */
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import { LogHolds } from './log-holds.ts';
+import { LogRetentions } from './log-retentions.ts';
 import { ReplicaGroup } from './testing/replica-group.ts';
 
 /** Longer than the time between two flushes of the store, in milliseconds. */
@@ -23,11 +23,11 @@ async function startAlone() {
   return { running, work };
 }
 
-test('a hold keeps the log behind its position until it is released', async () => {
+test('a retention keeps the log behind its position until it is released', async () => {
   const { running, work } = await startAlone();
   const broken: number[] = [];
   let position = 1;
-  const release = running.holds.add('reader', { neededAfter: () => position, broken: (first) => broken.push(first) });
+  const release = running.retentions.add('reader', { neededAfter: () => position, broken: (first) => broken.push(first) });
   expect(await work()).toBe(2);
   position = 50;
   const first = await work();
@@ -38,21 +38,21 @@ test('a hold keeps the log behind its position until it is released', async () =
   expect(broken).toEqual([]);
 });
 
-test('a hold breaks beyond its size, and its reader hears of it', async () => {
+test('a retention breaks beyond its size, and its reader hears of it', async () => {
   const { running, work } = await startAlone();
   const broken: number[] = [];
-  running.holds.add('reader', { neededAfter: () => 1, bytesMax: 50_000, broken: (first) => broken.push(first) });
+  running.retentions.add('reader', { neededAfter: () => 1, bytesMax: 50_000, broken: (first) => broken.push(first) });
   const first = await work();
   expect(first).toBeGreaterThan(2);
   expect(broken).toEqual([first]);
 });
 
-test('on a full disk, only the holds count that do not break there', () => {
+test('on a full disk, only the retentions count that do not break there', () => {
   const log = { firstPosition: 2, firstPositionWithin: () => 2 };
-  const holds = new LogHolds();
-  holds.add('yields', { neededAfter: () => 10, breaksOnFullDisk: true });
-  holds.add('stays', { neededAfter: () => 20 });
-  expect([holds.releasedPosition(log, false), holds.releasedPosition(log, true)]).toEqual([10, 20]);
+  const retentions = new LogRetentions();
+  retentions.add('yields', { neededAfter: () => 10, breaksOnFullDisk: true });
+  retentions.add('stays', { neededAfter: () => 20 });
+  expect([retentions.releasedPosition(log, false), retentions.releasedPosition(log, true)]).toEqual([10, 20]);
 });
 
 test('the stored state is a snapshot at a committed position', async () => {
