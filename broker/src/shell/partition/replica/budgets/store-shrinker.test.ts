@@ -48,3 +48,21 @@ test('rows that are deleted while a batch is written are compacted after the bat
   await shrinker.look(false);
   expect(purge).toHaveBeenCalledOnce();
 });
+
+test('a store of replaced rows is compacted before the disk is full, and again only when it has doubled', async () => {
+  const state = { tables: new Map([['jobs', { bytes: MIB, hasAbsentRows: true, deletedBytes: 0 }]]) } as unknown as State;
+  const purge = vi.fn<() => Promise<undefined>>().mockResolvedValue(undefined);
+  const files = { tableBytes: 0 };
+  let roomBytes = 0;
+  const disk = { isFull: false, freeBytes: 2_000 * MIB, reserveBytes: 0, hasRoomFor: (bytes: number) => bytes <= roomBytes };
+  const shrinker = new StoreShrinker(state, { files, purge } as unknown as StateStore, disk);
+  const compactionsAt = async (tableMib: number, roomMib: number): Promise<number> => {
+    [files.tableBytes, roomBytes] = [tableMib * MIB, roomMib * MIB];
+    await shrinker.look(false);
+    return purge.mock.calls.length;
+  };
+  expect(await compactionsAt(100, 20)).toBe(0);
+  expect(await compactionsAt(100, 10)).toBe(1);
+  expect(await compactionsAt(190, 10)).toBe(1);
+  expect(await compactionsAt(200, 10)).toBe(2);
+});

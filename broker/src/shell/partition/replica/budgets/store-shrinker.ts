@@ -9,11 +9,13 @@ import { compactionBytes } from './disk-claims.ts';
 
 /** Smaller stores are not worth a compaction, in bytes. */
 const TABLE_BYTES_MIN = 4 * 1024 * 1024;
-/** The share of the store that must have been deleted. It limits how often the rest is copied. */
-const DELETED_SHARE = { idle: 1 / 2, full: 1 / 4, idleAndFull: 1 / 32 };
+/** The share of the store that must have been deleted, by the state of the disk. It limits how often the live rows are copied. */
+const DELETED_SHARE = { withRoom: 1 / 2, full: 1 / 4, fullAndIdle: 1 / 32 };
 /** The share by which the store may grow on a full disk. More could take the space that its compaction needs. */
 const GROWN_SHARE = 1 / 8;
-/** Text takes at most twice as much in UTF-8 as on the heap. */
+/** The disk is about to become full when it has no room for commands with this share of the store's size. */
+const LAST_ROOM_SHARE = 1 / 8;
+/** A string takes at most twice as much in UTF-8 as on the heap. */
 const STORED_PER_HEAP_BYTE_MAX = 2;
 
 type Disk = Pick<DiskMonitor, 'isFull' | 'freeBytes' | 'reserveBytes' | 'hasRoomFor'>;
@@ -22,11 +24,11 @@ export class StoreShrinker {
   readonly #state: State;
   readonly #store: Pick<StateStore, 'files' | 'purge'>;
   readonly #disk: Disk;
-  /** Of the rows whose deletion a batch has. Later ones are still in the store, so a compaction does not free them. */
+  /** Total size of the rows whose deletion has reached the store. Rows deleted later are still there, so a compaction cannot free them. */
   #deletedBytes = 0;
-  /** The deleted bytes when the last compaction began. */
-  #compactedBytes: number | undefined;
-  /** The size of the store when it was last compacted, or the disk had room. */
+  /** The value of `#deletedBytes` when the last compaction began, and the size of the store after it. Undefined before the first. */
+  #compacted: { readonly deletedBytes: number; readonly tableBytes: number } | undefined;
+  /** The size of the store when it was last compacted, or when the disk last had room. */
   #settledBytes = Number.POSITIVE_INFINITY;
   #running: Promise<void> | undefined;
 
@@ -36,7 +38,7 @@ export class StoreShrinker {
     this.#disk = disk;
   }
 
-  /** Call it when the changed rows are taken for a batch. */
+  /** Call it when the changed rows have been collected for a batch of the store. */
   taken(): void {
     this.#deletedBytes = 0;
     for (const table of this.#state.tables.values()) this.#deletedBytes += table.deletedBytes;
@@ -57,14 +59,21 @@ export class StoreShrinker {
     const replacedBytes = Math.min(tableBytes - this.#settledBytes, this.#settledBytes);
     if (replacedBytes > GROWN_SHARE * this.#settledBytes && freeBytes + reserveBytes >= compactionBytes(tableBytes - replacedBytes))
       return this.#compact(deletedBytes);
-    const freedBytes = deletedBytes - (this.#compactedBytes ?? 0);
-    const ifFull = isIdle ? DELETED_SHARE.idleAndFull : DELETED_SHARE.full;
-    // Nobody knows what was deleted before the start.
-    const mayPay = (isFull && this.#compactedBytes === undefined) || freedBytes >= tableBytes * (isFull ? ifFull : DELETED_SHARE.idle);
+    const freedBytes = deletedBytes - (this.#compacted?.deletedBytes ?? 0);
+    const ifFull = isIdle ? DELETED_SHARE.fullAndIdle : DELETED_SHARE.full;
+    const mayPay = freedBytes >= tableBytes * (isFull ? ifFull : DELETED_SHARE.withRoom) || this.#mayHideDeadRows(tableBytes);
     if (mayPay && freeBytes >= compactionBytes(Math.min(tableBytes - freedBytes, this.#liveBytesMax))) void this.#compact(deletedBytes);
   }
 
-  /** Without this bound, a store whose rows were deleted before the start would need room for a copy of all of them. */
+  /**
+   * Nobody counts the rows that were replaced, or deleted before the broker started. So before the disk becomes full, the store is
+   * compacted on suspicion: once after a start, and again whenever it has doubled. That bounds the cost if its rows are all live.
+   */
+  #mayHideDeadRows(tableBytes: number): boolean {
+    return !this.#disk.hasRoomFor(LAST_ROOM_SHARE * tableBytes) && tableBytes >= 2 * (this.#compacted?.tableBytes ?? 0);
+  }
+
+  /** The most that a compaction must copy. Without this bound, a store full of dead rows would seem to need room for all of them. */
   get #liveBytesMax(): number {
     let bytes = 0;
     for (const table of this.#state.tables.values()) bytes += table.hasAbsentRows ? Number.POSITIVE_INFINITY : table.bytes;
@@ -78,7 +87,7 @@ export class StoreShrinker {
   /** After a problem, the next look tries again for the deleted rows. A store that cannot write is reported with the next batch. */
   #compact(deletedBytes: number): Promise<void> {
     this.#running ??= this.#store.purge().then((problem) => {
-      if (problem === undefined) this.#compactedBytes = deletedBytes;
+      if (problem === undefined) this.#compacted = { deletedBytes, tableBytes: this.#tableBytes };
       this.#settledBytes = this.#tableBytes;
       this.#running = undefined;
     });
