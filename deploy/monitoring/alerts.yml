@@ -38,7 +38,7 @@ groups:
           summary: Partition {{ $labels.partition }} of {{ $labels.instance }} is not healthy
           description: GET /health/ready on the management port says why.
       - alert: MillraceMemoryNearlyFull
-        # Buffered messages are refused from 0.75 on, and all new work from 1.
+        # New work is refused from 1 on.
         expr: >-
           sum by (namespace, instance) (millrace_partition_memory_bytes)
           / max by (namespace, instance) (millrace_partition_memory_budget_bytes) > 0.7

@@ -2,7 +2,7 @@
 import { createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ALLOWANCES } from '../../../broker/src/shell/partition/replica/budgets/command-effect.ts';
+import { CLASS_LIMITS } from '../../../broker/src/shell/partition/replica/budgets/admission-class.ts';
 import { DiskClaims } from '../../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
 import { DiskMonitor } from '../../../broker/src/shell/partition/replica/disk-monitor.ts';
 import { startCluster } from '../cluster/cluster.ts';
@@ -60,7 +60,7 @@ test('handlers enqueue on a full disk, and past its allowance they use no attemp
   await fill();
   const sound = DiskMonitor.prototype.allowanceRefusal;
   const allowance = vi.spyOn(DiskMonitor.prototype, 'allowanceRefusal').mockImplementation(function (this: DiskMonitor, share, ...rest) {
-    return sound.call(this, share === ALLOWANCES.advances.disk ? 0 : share, ...rest);
+    return sound.call(this, share === CLASS_LIMITS.add.disk ? 0 : share, ...rest);
   });
   onTestFinished(() => allowance.mockRestore());
 

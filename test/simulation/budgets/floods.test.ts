@@ -2,11 +2,12 @@
 import { expect, test, vi } from 'vitest';
 import { commandIntents, isRead } from '../../../broker/src/core/protocol/command-intents.ts';
 import type { Field } from '../../../broker/src/core/protocol/field.ts';
-import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
+import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import { newEntry } from '../../../broker/src/core/protocol/values/journal.ts';
 import { outputItem } from '../../../broker/src/core/protocol/values/run-output.ts';
 import { reserveBytesFor } from '../../../broker/src/shell/partition/log/disk-budget.ts';
+import { CLASS_LIMITS } from '../../../broker/src/shell/partition/replica/budgets/admission-class.ts';
 import { DiskClaims } from '../../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
 import { FLOODS, type Flood, WITHOUT_FLOOD } from './floods.ts';
 import { commandOf, EXEMPT, enqueue, type Held, type Limits, MIB, TrialPartition } from './trial-partition.ts';
@@ -189,12 +190,25 @@ test.each([false, true])(
   },
 );
 
-test('output that fills the disk leaves room for the steps of other jobs', { timeout: 120_000 }, async () => {
+/** Fills the disk with the output of one job type. Resolves with the answer to a step of another job. */
+async function stepAfterOutput(): Promise<AnyRecord | string> {
   const trial = await TrialPartition.open(SMALL_DISK, ['work', 'witness']);
   await trial.insist(enqueue('witness'));
   const [{ key, leaseToken }] = (await trial.activate('witness', 1)) as [Held];
   await pour(trial, FLOODS.find(({ name }) => name === 'output') as Flood, DROP_BYTES.disk);
   expect(await trial.give(enqueue('work'))).toBeTypeOf('string');
   const entries = [newEntry.complete({ name: 'step', value: `"${'x'.repeat(DROP_BYTES.disk)}"`, durationMs: 0 })];
-  expect(await trial.give(commandOf('JOURNAL', 'WRITE', { leaseToken, entries }, key), EXEMPT)).toMatchObject({ recordType: 'EVENT' });
+  return trial.give(commandOf('JOURNAL', 'WRITE', { leaseToken, entries }, key), EXEMPT);
+}
+
+test('output that fills the disk leaves room for the steps of other jobs', { timeout: 120_000 }, async () => {
+  expect(await stepAfterOutput()).toMatchObject({ recordType: 'EVENT' });
+});
+
+// This is the reason for the fourth admission class, `progress`.
+test('output that fills the disk would stop those steps if both had one class', { timeout: 120_000 }, async ({ onTestFinished }) => {
+  const { add, progress } = CLASS_LIMITS;
+  onTestFinished(() => void Object.assign(CLASS_LIMITS, { add }));
+  Object.assign(CLASS_LIMITS, { add: progress });
+  expect(await stepAfterOutput()).toContain('accepted work has used up its allowance');
 });

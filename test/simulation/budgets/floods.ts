@@ -63,10 +63,10 @@ const create = (intent: string, { variables }: Drop): AnyCommand =>
 
 export const FLOODS: readonly Flood[] = [
   { name: 'inputs', command: ({ variables }) => enqueue('idle', variables) },
-  { name: 'what handlers enqueue', options: { allowance: 'advances' }, command: ({ variables }) => enqueue('idle', variables) },
+  { name: 'what handlers enqueue', options: { allowance: 'handler' }, command: ({ variables }) => enqueue('idle', variables) },
   {
     name: 'retries of ended runs',
-    options: { allowance: 'continues' },
+    options: { allowance: 'retry' },
     command: ({ variables }) => commandOf('PROCESS_INSTANCE_CREATION', 'ENQUEUE', { bpmnProcessId: 'job.idle', checkpoint: variables }),
   },
   {

@@ -40,7 +40,7 @@ const IS_CANCELLABLE = 2;
 const IS_REPEATED = 4;
 const HAS_CAUSE = 8;
 /** Its index is in the two bits above those. */
-const ALLOWANCE = [undefined, 'continues', 'advances'] as const;
+const ALLOWANCE = [undefined, 'retry', 'handler'] as const;
 const ALLOWANCE_SHIFT = 4;
 const KINDS = ['record', 'exhausted', 'tooLarge', 'unavailable'] as const;
 const WRITTEN = ['no', 'unknown'] as const;

@@ -80,8 +80,11 @@ export interface SubmitOptions {
    * or the disk is nearly full.
    */
   readonly exempt?: boolean;
-  /** The command looks like new work, but belongs to accepted work, and gets this one of the `ALLOWANCES` of memory and disk. */
-  readonly allowance?: 'continues' | 'advances' | undefined;
+  /**
+   * The command creates a run, but on behalf of accepted work: it is the `retry` of an ended run, or a job that a `handler` enqueues.
+   * When memory or disk space is short, it is admitted as an addition to that work, not as new work.
+   */
+  readonly allowance?: 'retry' | 'handler' | undefined;
   /**
    * Ends the wait for the answer. The command may still take effect. Only for commands that await the result of a
    * process instance: another one could be applied twice when its leader changes.
@@ -106,7 +109,10 @@ export type Answer =
    * `position`.
    */
   | { readonly kind: 'record'; readonly record: AnyRecord; readonly position: number }
-  /** The inbox or the disk is full. The command was not written and can be repeated. `isPastAllowance`: of `advances`. */
+  /**
+   * The inbox, the memory or the disk is full. The command was not written and can be repeated. `isPastAllowance`: it came from a
+   * handler, and there is no room even for additions to accepted work.
+   */
   | { readonly kind: 'exhausted'; readonly reason: string; readonly isPastAllowance?: true }
   /** The command is too large. It was not written. */
   | { readonly kind: 'tooLarge'; readonly reason: string }

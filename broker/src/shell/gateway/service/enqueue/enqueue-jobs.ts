@@ -33,7 +33,7 @@ interface Batch {
 
 const codec = commandCodec(EnqueueJobRequest, EnqueueJobResponse);
 
-const allowanceOf: Enqueue['allowanceOf'] = ({ callerJobKey }) => (callerJobKey === undefined ? undefined : 'advances');
+const allowanceOf: Enqueue['allowanceOf'] = ({ callerJobKey }) => (callerJobKey === undefined ? undefined : 'handler');
 
 export const enqueueOne: Enqueue = {
   name: 'EnqueueJob',

@@ -53,7 +53,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   operation: operations.restartRun,
   codec: commandCodec(RunToRestart, EnqueueJobResponse),
   routingKeyOf: ({ job = NO_JOB }) => routingKeyOf(job),
-  allowanceOf: () => 'continues',
+  allowanceOf: () => 'retry',
   prepare({ job = NO_JOB, journal, checkpoint, jobId, formerKey = -1n, output }, context) {
     const command = enqueueCommand(job, context, checkedVariables);
     if (isProblem(command)) return command;

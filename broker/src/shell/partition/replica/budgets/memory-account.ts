@@ -1,18 +1,16 @@
-/** One state's part in the memory budget: when it is weighed, and how much of it may come from the store at once. */
+/**
+ * Reports the size of one replica's state to the memory budget of the process. Estimating the size of rows ("weighing") takes time, so
+ * it happens in steps. The account also limits how much the state may grow before the store writes and rows can be paged out.
+ */
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 
-/** Shares of a replica's part of the budget. Changed rows are weighed when log and variables have grown by so much. */
-const WEIGHED_EVERY = 1 / 16;
-/** So many changed rows are written without a wait, because a batch is copied several times. */
-const CHANGED_MAX = 1 / 8;
-/** Entries that are applied before the rows are weighed again. After a crash, all of the log's tail comes at once. */
-const APPLIED_MAX = 1 / 8;
-/** Pages that are read before they are needed. */
-const READ_AHEAD_MAX = 1 / 16;
-/** Pages that are read between two batches of the store, while memory is short. */
-const PAGED_IN_MAX = 1 / 8;
+/**
+ * The share of a replica's part of the budget that may come into memory between two batches of the store: as changed rows, as log
+ * entries that are applied, or as pages that are read. It is small because a batch is copied several times.
+ */
+const BATCH_SHARE = 1 / 8;
 /** The size of a page is unknown until it is read. One with the largest request has so many bytes. */
 const LARGE_PAGE_BYTES = 4 * 1024 * 1024;
 
@@ -22,6 +20,7 @@ export class MemoryAccount {
   readonly budget: MemoryBudget;
   readonly #state: State;
   readonly #options: MemoryOptions;
+  /** The sum of appended log and payload at the last weighing. */
   #weighedAtBytes = 0;
   #payloadBytes = 0;
   #weighedPayloadBytes = 0;
@@ -54,7 +53,7 @@ export class MemoryAccount {
     this.report();
   }
 
-  /** The variables, messages and journal entries that have come into the state. The log can be far smaller: a batch has equal texts once. */
+  /** Total size of the variables, messages and journal entries ever added. The log can be far smaller: a batch stores equal strings once. */
   get payloadBytes(): number {
     return this.#payloadBytes;
   }
@@ -64,21 +63,24 @@ export class MemoryAccount {
     return this.#payloadBytes - this.#weighedPayloadBytes;
   }
 
+  /** How many pages one read of the store may fetch. */
   get pagesPerRead(): number {
     return Math.ceil(this.budget.bytes / LARGE_PAGE_BYTES);
   }
 
-  get appliedBytesMax(): number {
-    return APPLIED_MAX * this.#ownBytes;
+  /** The most log that is applied before the rows are weighed again. After a crash, the whole tail of the log arrives at once. */
+  get batchBytes(): number {
+    return (BATCH_SHARE * this.budget.bytes) / this.budget.replicas;
   }
 
-  get readAheadBytes(): number {
-    return READ_AHEAD_MAX * this.#ownBytes;
+  /** The most that is read from the store before it is needed, and the growth after which the rows are weighed. */
+  get stepBytes(): number {
+    return this.batchBytes / 2;
   }
 
   /** Whether pages come into memory faster than they leave it. Then the store must write before more are read. */
   get isBehind(): boolean {
-    return this.#pagedInBytes > PAGED_IN_MAX * this.#ownBytes && this.budget.isShort;
+    return this.#pagedInBytes > this.batchBytes && this.budget.isShort;
   }
 
   /** Whether the store should write now, so that memory becomes free. */
@@ -86,18 +88,18 @@ export class MemoryAccount {
     return this.#isWriteWanted || this.isBehind;
   }
 
-  /** `appendedBytes`: see `Log.appendedBytes`. Rows that come and go between two weighings cost nothing. */
+  /** Weighs the changed rows if the state has grown by a step. `appendedBytes`: all bytes that the log has taken since it was opened. */
   logGrown(appendedBytes: number): void {
     // Large work ends with small records, and new work must not be refused for it until the next batch of the store.
-    if (this.#freedBytes >= WEIGHED_EVERY * this.#ownBytes) this.report();
+    if (this.#freedBytes >= this.stepBytes) this.report();
     const grownBytes = appendedBytes + this.#payloadBytes;
-    if (grownBytes - this.#weighedAtBytes < WEIGHED_EVERY * this.#ownBytes) return;
+    if (grownBytes - this.#weighedAtBytes < this.stepBytes) return;
     this.#weighedAtBytes = grownBytes;
     this.#weighedPayloadBytes = this.#payloadBytes;
     let changedBytes = 0;
     for (const table of this.#state.tables.values()) changedBytes += table.weighChanged();
     this.report();
-    this.#isWriteWanted = this.budget.isShort || changedBytes > CHANGED_MAX * this.#ownBytes;
+    this.#isWriteWanted = this.budget.isShort || changedBytes > this.batchBytes;
   }
 
   pagedIn(bytes: number): void {
@@ -105,7 +107,7 @@ export class MemoryAccount {
     this.report();
   }
 
-  /** The changes were taken for a batch of the store. */
+  /** Call it when the changed rows have been collected for a batch of the store. */
   taken(): void {
     this.#weighedPayloadBytes = this.#payloadBytes;
     this.#pagedInBytes = 0;
@@ -118,9 +120,5 @@ export class MemoryAccount {
     const { id, metrics } = this.#options;
     this.#freedBytes = 0;
     metrics['memoryBytes'] = this.budget.note(id, this.#state);
-  }
-
-  get #ownBytes(): number {
-    return this.budget.bytes / this.budget.replicas;
   }
 }

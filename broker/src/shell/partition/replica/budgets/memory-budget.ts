@@ -1,33 +1,32 @@
-/** The memory that the states of all replicas in a process may take together. It decides paging and admission. */
+/**
+ * The memory that the states of all replicas in a process may take together. As it fills, waiting work is paged out to the store,
+ * then commands are refused by their admission class, and jobs that are paged out are no longer given to workers.
+ */
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { MemoryLimits } from '../../../platform/memory-limits.ts';
-import { ALLOWANCES, type CommandEffect } from './command-effect.ts';
+import { type AdmissionClass, CLASS_LIMITS } from './admission-class.ts';
 
 const MIB = 1024 * 1024;
 /** Heap of a broker without any state. */
 const BASE_HEAP_BYTES = 40 * MIB;
-/** The same for its process, with the thread of the history and the buffers of both databases. */
+/** Memory of the whole process of such a broker, with the thread of the history and the buffers of both databases. */
 const BASE_PROCESS_BYTES = 256 * MIB;
-/** The other half of the rest is for garbage, and for copies on their way to the log, the store and workers. */
+/** The budget's share of the spare memory. The rest is for garbage, and for copies on their way to the log, the store and workers. */
 const STATE_SHARE = 1 / 2;
-/** Some commands of the largest size must fit. */
+/** The smallest budget. A few commands of the largest size must fit. */
 const BUDGET_BYTES_MIN = 24 * MIB;
 
-/** The share of the budget for process instances that could be paged out. It shrinks when other rows need the room. */
-const INSTANCES_SHARE = { max: 1 / 8, ofRest: 1 / 4, min: 1 / 32 };
-/** The same for the other rows that could be paged out: of what the rest leaves, and at least of the whole budget. */
-const ROWS_SHARE = { ofRest: 1 / 8, min: 1 / 32 };
-/** So much of their share stays when they exceed it. */
-const ROWS_KEPT = 3 / 4;
-/** Jobs that run may take this share even if other rows fill the budget, so that work can end. */
+/** Instances, and other rows that can be paged out, may each keep `ofRest` of what everything else leaves, and at least `min` of the budget. */
+const PAGEABLE_SHARE = { ofRest: 1 / 8, min: 1 / 32 };
+/** A limit counts as cleared only at this share of it. Otherwise each new row would cause another eviction, or another warning. */
+const LOW_WATERMARK = 3 / 4;
+/** Above this share of the budget, workers get no jobs that are paged out. It leaves room for the commands of the jobs that run. */
+const JOBS_HELD_FROM = 1.25;
+/** Running jobs may take this share even if indexes fill the budget, because only the end of work frees those. */
 const RUNNING_SHARE = 1 / 4;
-/** From this share of the budget on, jobs are also held back by the rows that earlier ones have left, such as subscriptions to signals. */
-const OVERFULL_FROM = 1.5;
-/** An activation brings up to 4 MiB of jobs, and their answer is copied several times. */
+/** Memory that one activation may need: it loads up to 4 MiB of jobs, and the response is copied several times. */
 const ACTIVATION_BYTES = 32 * MIB;
-/** A warning is repeated only after the use was this far below its limit. */
-const RECOVERED_SHARE = 0.9;
 
 const REMEDY =
   "Let workers finish jobs, resolve incidents, wake or cancel waiting instances, give messages a shorter time to live, or raise the container's memory and --max-old-space-size";
@@ -36,16 +35,16 @@ const REMEDY =
 interface MemoryUse {
   all: number;
   instances: number;
-  /** Of the other tables whose rows can be paged out. */
+  /** Rows outside of instances that can be paged out, such as messages and timers. */
   rows: number;
-  /** What stays of their paged-out rows. */
+  /** The index entries that stay in memory for those rows once they are paged out. */
   indexes: number;
 }
 
 const KINDS = ['all', 'instances', 'rows', 'indexes'] as const;
 const NO_USE: Readonly<MemoryUse> = { all: 0, instances: 0, rows: 0, indexes: 0 };
 
-/** `processes`: how many brokers share the container. */
+/** Returns the size of the budget. `processes`: how many brokers share the container. */
 export function memoryBudgetBytes({ heapBytes, containerBytes }: MemoryLimits, processes: number): number {
   const spareBytes = Math.min(heapBytes - BASE_HEAP_BYTES, containerBytes / processes - BASE_PROCESS_BYTES);
   return Math.max(BUDGET_BYTES_MIN, Math.floor(STATE_SHARE * spareBytes));
@@ -75,16 +74,14 @@ export class MemoryBudget {
 
   /** Whether process instances must leave the memory. */
   get mustPage(): boolean {
-    const { all, instances } = this.#sum;
-    const roomBytes = Math.min(INSTANCES_SHARE.max * this.bytes, INSTANCES_SHARE.ofRest * (this.bytes - (all - instances)));
-    return instances > Math.max(INSTANCES_SHARE.min * this.bytes, roomBytes);
+    return this.#sum.instances > this.#roomFor(this.#sum.instances);
   }
 
   /** The bytes of other rows that must leave the memory. */
   get excessRowBytes(): number {
-    const { all, instances, rows } = this.#sum;
-    const roomBytes = Math.max(ROWS_SHARE.min * this.bytes, ROWS_SHARE.ofRest * (this.bytes - (all - instances - rows)));
-    return rows > roomBytes ? rows - ROWS_KEPT * roomBytes : 0;
+    const { rows } = this.#sum;
+    const roomBytes = this.#roomFor(rows);
+    return rows > roomBytes ? rows - LOW_WATERMARK * roomBytes : 0;
   }
 
   /** Whether anything must leave the memory. */
@@ -92,18 +89,15 @@ export class MemoryBudget {
     return this.mustPage || this.excessRowBytes > 0;
   }
 
-  /** Whether jobs must stay on the disk, because earlier ones fill the memory. Indexes alone hold nothing back: jobs must end to free them. */
+  /** Whether paged-out jobs must stay on the disk, because running jobs, or rows that earlier ones have left, fill the memory. */
   get holdsJobsBack(): boolean {
-    const { all, instances, indexes } = this.#sum;
-    if (all > OVERFULL_FROM * this.bytes) return all - indexes > RUNNING_SHARE * this.bytes;
-    return all > ALLOWANCES.continues.memory * this.bytes && instances > RUNNING_SHARE * this.bytes;
+    const { all, indexes } = this.#sum;
+    return all > JOBS_HELD_FROM * this.bytes && all - indexes > RUNNING_SHARE * this.bytes;
   }
 
-  /** `comingBytes`: of the command, and of what else was accepted and is in no state. */
-  admits(effect: CommandEffect, comingBytes: number): boolean {
-    const { all, instances } = this.#sum;
-    if (effect !== 'buffers') return all + comingBytes <= ALLOWANCES[effect].memory * this.bytes;
-    return all - instances + comingBytes <= ALLOWANCES.buffers.memory * this.bytes && this.admits('begins', comingBytes);
+  /** Whether a command of this class fits. `comingBytes`: its size, plus that of accepted commands which no state reflects yet. */
+  admits(admissionClass: AdmissionClass, comingBytes: number): boolean {
+    return this.#sum.all + comingBytes <= CLASS_LIMITS[admissionClass].memory * this.bytes;
   }
 
   /** Notes what a replica has in memory, and returns its bytes. */
@@ -116,11 +110,11 @@ export class MemoryBudget {
     let all = indexes;
     for (const { bytes } of tables.values()) all += bytes;
     this.#replace(partitionId, { all, instances: pages.bytes, rows, indexes });
-    if (this.admits('buffers', (1 - RECOVERED_SHARE) * this.bytes)) this.#hasWarned = false;
+    if (this.#sum.all < LOW_WATERMARK * this.bytes) this.#hasWarned = false;
     return all;
   }
 
-  /** A command was refused for lack of memory. Returns the reason. */
+  /** Call it when a command is refused for lack of memory. Warns once, and returns the reason for the caller. */
   refused(): string {
     if (!this.#hasWarned)
       this.#log.warn(
@@ -135,6 +129,11 @@ export class MemoryBudget {
   release(partitionId: number): void {
     this.#replace(partitionId, NO_USE);
     this.#uses.delete(partitionId);
+  }
+
+  /** The bytes that instances, or pageable rows, may keep in memory. `ownBytes`: what they take now. */
+  #roomFor(ownBytes: number): number {
+    return Math.max(PAGEABLE_SHARE.min * this.bytes, PAGEABLE_SHARE.ofRest * (this.bytes - (this.#sum.all - ownBytes)));
   }
 
   #replace(partitionId: number, use: Readonly<MemoryUse>): void {

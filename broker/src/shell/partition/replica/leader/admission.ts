@@ -5,7 +5,7 @@ import { isRead, isWatch } from '../../../../core/protocol/command-intents.ts';
 import { withoutHints } from '../../../../core/protocol/hints.ts';
 import type { AnyCommand, CommandOf } from '../../../../core/protocol/record.ts';
 import { job, ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
-import { ALLOWANCES, type CommandEffect, dataBytes, effectOf } from '../budgets/command-effect.ts';
+import { type AdmissionClass, admissionClassOf, dataBytes, diskShareOf } from '../budgets/admission-class.ts';
 import type { MemoryBudget } from '../budgets/memory-budget.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
@@ -57,7 +57,7 @@ export class Admission {
   /** Whether memory or disk are too full for the instances that no caller asks for. */
   get holdsStarts(): boolean {
     const { disk, pages } = this.#parts;
-    return disk.refusal() !== undefined || pages.memory?.budget.admits('begins', pages.memory.unweighedBytes) === false;
+    return disk.refusal() !== undefined || pages.memory?.budget.admits('start', pages.memory.unweighedBytes) === false;
   }
 
   /** See {@link Partition.submit}. */
@@ -87,7 +87,7 @@ export class Admission {
     const reason = ofRoom ?? this.#loadRefusal(command, allBytes, options.exempt === true);
     if (reason !== undefined) {
       count(metrics, 'commandsRefused', 1);
-      const isPastAllowance = ofRoom !== undefined && options.allowance === 'advances';
+      const isPastAllowance = ofRoom !== undefined && options.allowance === 'handler';
       return Promise.resolve({ kind: 'exhausted', reason, ...(isPastAllowance && { isPastAllowance }) });
     }
     return this.#enqueue(command, options, allBytes);
@@ -135,14 +135,14 @@ export class Admission {
     if (this.#pacer.isPaused) return DISK_FULL_REASON;
     const { disk, pages, engine } = this.#parts;
     const { inbox } = this.#queues;
-    // While there is room for new work, the effect of a command does not matter.
-    if (disk.refusal(bytes, inbox.bytes) === undefined && this.#memoryAdmits('buffers', bytes)) return undefined;
-    const effect = effectOf(command, engine.state, options);
-    const ofDisk = disk.allowanceRefusal(ALLOWANCES[effect].disk, bytes, inbox.bytes);
-    if (ofDisk !== undefined || pages.memory === undefined || this.#memoryAdmits(effect, bytes)) return ofDisk;
+    // While there is room for new work, the class of a command does not matter.
+    if (disk.refusal(bytes, inbox.bytes) === undefined && this.#memoryAdmits('start', bytes)) return undefined;
+    const admissionClass = admissionClassOf(command, engine.state, options);
+    const ofDisk = disk.allowanceRefusal(diskShareOf(command, admissionClass), bytes, inbox.bytes);
+    if (ofDisk !== undefined || pages.memory === undefined || this.#memoryAdmits(admissionClass, bytes)) return ofDisk;
     const { budget } = pages.memory;
     // Running jobs cannot be paged out. If they all waited for memory, none would ever free any.
-    if (holdsJobUp(command) && !budget.admits(effect, bytes) && budget.excessRowBytes === 0) this.#giveBack(command);
+    if (holdsJobUp(command) && !budget.admits(admissionClass, bytes) && budget.excessRowBytes === 0) this.#giveBack(command);
     return budget.refused();
   }
 
@@ -155,11 +155,11 @@ export class Admission {
     return (exempt ? this.#activationRefusal(command) : this.#parts.pages.refusal()) ?? this.#queues.inbox.refusal(bytes, exempt);
   }
 
-  #memoryAdmits(effect: CommandEffect, bytes: number): boolean {
+  #memoryAdmits(admissionClass: AdmissionClass, bytes: number): boolean {
     const { pages, requests } = this.#parts;
     if (pages.memory === undefined) return true;
     const { budget, unweighedBytes } = pages.memory;
-    return budget.admits(effect, bytes + unweighedBytes + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size);
+    return budget.admits(admissionClass, bytes + unweighedBytes + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size);
   }
 
   /** Workers could otherwise bring a whole backlog into memory. Their demand is tried again. */

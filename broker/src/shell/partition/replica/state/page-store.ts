@@ -231,7 +231,7 @@ export class PageStore {
     const problem = rows.length === 0 ? undefined : await this.rows.load(rows);
     if (problem !== undefined) return problem;
     const count = Math.min(KEYS_PER_READ, this.memory?.pagesPerRead ?? KEYS_PER_READ);
-    let bytesLeft = this.memory?.readAheadBytes ?? Number.POSITIVE_INFINITY;
+    let bytesLeft = this.memory?.stepBytes ?? Number.POSITIVE_INFINITY;
     for (let start = 0; start < keys.length && bytesLeft > 0; start += count) {
       const bytes = await this.#loadPages(keys.slice(start, start + count));
       if (isProblem(bytes)) return bytes;

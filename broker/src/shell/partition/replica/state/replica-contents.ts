@@ -112,7 +112,7 @@ export class ReplicaContents {
 
   /** Splits entries, so that rows can leave a small memory between the slices. There is at least one. */
   slicesOf(entries: readonly Entry[]): (readonly Entry[])[] {
-    const bytesMax = this.#machine.pages.memory?.appliedBytesMax ?? Number.POSITIVE_INFINITY;
+    const bytesMax = this.#machine.pages.memory?.batchBytes ?? Number.POSITIVE_INFINITY;
     const slices = [];
     let [from, bytes] = [0, 0];
     for (const [index, entry] of entries.entries()) {

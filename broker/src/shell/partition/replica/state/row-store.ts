@@ -53,7 +53,7 @@ export class RowStore {
   async load(wanted: readonly TableKeys[]): Promise<Problem | undefined> {
     for (const { table, keys } of wanted) {
       const paged = this.#state.pagedTables.find((one) => one.table.id === table) as PagedRows;
-      let bytesLeft = this.#memory?.readAheadBytes ?? Number.POSITIVE_INFINITY;
+      let bytesLeft = this.#memory?.stepBytes ?? Number.POSITIVE_INFINITY;
       const count = Math.max(1, Math.min(ROWS_PER_READ, Math.floor(bytesLeft / paged.rowBytesMax)));
       for (let start = 0; start < keys.length && bytesLeft > 0; start += count) {
         const bytes = await this.#read(paged, keys.slice(start, start + count));
