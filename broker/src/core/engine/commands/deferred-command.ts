@@ -36,10 +36,11 @@ function releaseOldest(p: Processing, processInstanceKey: number): void {
   const { suspensions, partition } = p.state;
   let sourcePosition: number | undefined;
   for (let left = RELEASED_AT_ONCE_MAX; left > 0; left--) {
-    const key = suspensions.firstDeferredOf(processInstanceKey) ?? -1;
-    const deferred = suspensions.deferred.get(key)?.value;
-    sourcePosition ??= deferred?.sourcePosition;
-    if (deferred === undefined || deferred.sourcePosition !== sourcePosition || !p.hasRoom) return;
+    const key = suspensions.firstDeferredOf(processInstanceKey);
+    if (key === undefined) return;
+    const deferred = suspensions.deferred.known(key).value;
+    sourcePosition ??= deferred.sourcePosition;
+    if (deferred.sourcePosition !== sourcePosition || !p.hasRoom) return;
     p.emit('HELD_COMMAND', 'RELEASED', key, { ...deferred, commandValue: new Uint8Array(0), variables: '{}' });
     if (deferred.kind === 'EVENT') trigger(p, key, deferred);
     else if (!partition.isBanned(processInstanceKey)) carryOut(p, deferred);

@@ -1,6 +1,7 @@
 /** Processor of JOB_BATCH ACTIVATE: gives the first available jobs of a type to a worker. */
 
 import { documentEntries, documentMembers, documentOf, documentOfVariables } from '../../protocol/document.ts';
+import { NO_KEY } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
@@ -155,7 +156,9 @@ function variablesOf(p: Processing, { value: job, input }: JobRow, fetchVariable
   const visible = visibleVariables(p, job.elementInstanceKey, fetchVariables);
   // A listener also sees the variables with which the task will be completed.
   const task =
-    job.jobKind === 'TASK_LISTENER' ? p.state.userTasks.get(p.state.elements.get(job.elementInstanceKey)?.userTaskKey ?? -1) : undefined;
+    job.jobKind === 'TASK_LISTENER'
+      ? p.state.userTasks.get(p.state.elements.get(job.elementInstanceKey)?.userTaskKey ?? NO_KEY)
+      : undefined;
   if (task?.draft === undefined) return documentOfVariables(visible);
   const all = new Map([...visible.map(({ name, value }) => [name, value] as const), ...documentEntries(task.draft.variables)]);
   return documentOf([...all].filter(([name]) => fetchVariables.length === 0 || fetchVariables.includes(name)));

@@ -48,9 +48,9 @@ export const runOutputCommands: Processors<'RUN_OUTPUT'> = {
   EXPIRE(p) {
     const { outputs } = p.state;
     for (let [count, bytes] = [0, 0]; count < EXPIRED.instancesMax && bytes < EXPIRED.bytesMax; count++) {
-      const key = outputs.firstDue(p.nowMs) ?? -1;
-      const row = outputs.get(key);
-      if (row === undefined) break;
+      const key = outputs.firstDue(p.nowMs);
+      if (key === undefined) break;
+      const row = outputs.heads.table.known(key);
       bytes += outputBytes(row);
       drop(p, key, row);
     }

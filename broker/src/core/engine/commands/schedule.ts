@@ -2,6 +2,7 @@
 import { dayOf, firstTimes } from '../../model/time/recurrence.ts';
 import { verdict } from '../../protocol/claim.ts';
 import { documentEntries } from '../../protocol/document.ts';
+import { NO_KEY } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { redirection } from '../../protocol/redirection.ts';
@@ -150,7 +151,7 @@ function remove(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejectio
   const draft = find(p, asked);
   if (isProblem(draft)) return draft;
   if (draft !== undefined) p.emit('SCHEDULE', 'REMOVED', draft.key, { scheduleId: asked.scheduleId, tenantId: asked.tenantId });
-  return answer(p, draft?.key ?? -1, { isChanged: draft !== undefined });
+  return answer(p, draft?.key ?? NO_KEY, { isChanged: draft !== undefined });
 }
 
 function pause(_p: Processing, draft: ScheduleDraft): Answer {

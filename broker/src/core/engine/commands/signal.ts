@@ -90,7 +90,7 @@ function triggerCatches(p: Processing, key: number, value: Value<'SIGNAL'>): voi
 function reportIfFull(p: Processing, subscriptionKeys: readonly number[], { tenantId, signalName: name }: Value<'SIGNAL'>): void {
   const { signalSubscriptions, elements } = p.state;
   const full = subscriptionKeys
-    .map((key) => elements.get(signalSubscriptions.get(key)?.value.catchEventInstanceKey ?? -1)?.processInstanceKey ?? -1)
+    .flatMap((key) => elements.get(signalSubscriptions.get(key)?.value.catchEventInstanceKey)?.processInstanceKey ?? [])
     .find((instanceKey) => isQueueFull(p.state, instanceKey));
   if (full === undefined) return;
   for (let id = 1; id <= p.partitionCount; id++) reportFullQueue(p, id, full, { kind: 'SIGNAL', tenantId, name, correlationKey: '' });

@@ -79,10 +79,9 @@ function passOffer(p: Processing, key: number, row: MessageSubscriptionRow, newK
 export function passToSuccessor(p: Processing, closed: MessageSubscriptionRow): boolean {
   const { linkedClusters, messageSubscriptions } = p.state;
   if (linkedClusters.all.length === 0 || timeLeftOf(p, closed) > 0) return false;
-  const key = messageSubscriptions.successorOf(closed.value) ?? -1;
-  const successor = messageSubscriptions.get(key)?.value;
-  if (successor !== undefined) offerAgain(p, closed, key, successor);
-  return successor !== undefined;
+  const key = messageSubscriptions.successorOf(closed.value);
+  if (key !== undefined) offerAgain(p, closed, key, messageSubscriptions.table.known(key).value);
+  return key !== undefined;
 }
 
 function offerAgain(p: Processing, row: MessageSubscriptionRow, newKey: number, to: Value<'MESSAGE_SUBSCRIPTION'>): void {
@@ -94,9 +93,10 @@ function offerAgain(p: Processing, row: MessageSubscriptionRow, newKey: number, 
 /** The rule of {@link heldForMoved} for an element that has subscribed before the offer's cluster was back. Returns whether there is one. */
 function passToMoved(p: Processing, key: number, row: MessageSubscriptionRow): boolean {
   const { tenantId, messageName, correlationKey, bpmnProcessId } = row.value;
-  const newKey = p.state.messageSubscriptions.firstFree(tenantId, messageName, correlationKey, bpmnProcessId) ?? -1;
-  const moved = p.state.messageSubscriptions.get(newKey)?.value;
-  if (moved === undefined || moved.formerKey < 0n || !decides(p, correlationKey)) return false;
+  const newKey = p.state.messageSubscriptions.firstFree(tenantId, messageName, correlationKey, bpmnProcessId);
+  if (newKey === undefined) return false;
+  const moved = p.state.messageSubscriptions.table.known(newKey).value;
+  if (moved.formerKey < 0n || !decides(p, correlationKey)) return false;
   passOffer(p, key, row, newKey, moved);
   return true;
 }

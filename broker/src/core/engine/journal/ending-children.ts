@@ -29,7 +29,9 @@ export function awaitChildren(p: Processing, jobKey: number, job: Value<'JOB'>):
 export function noteEndOfChild(p: Processing, { key, parentElementInstanceKey }: ElementInstanceRow): void {
   const { elements, jobs, journals } = p.state;
   elements.require(parentElementInstanceKey);
-  const jobKey = elements.get(parentElementInstanceKey)?.jobKey ?? -1;
+  const jobKey = elements.get(parentElementInstanceKey)?.jobKey;
+  // A job does not wait for the children that its own end cancels.
+  if (jobKey === undefined) return;
   const marks = journals.of(jobKey).marks('ENDING_CHILD');
   const own = marks.find(([, { calledInstanceKey }]) => calledInstanceKey === key);
   if (own === undefined) return;

@@ -1,5 +1,6 @@
 /** Gives the messages of a run to its receives. Without an edition, no worker says that a receive has lost a race, so timing decides that. */
 import { messageNameIn } from '../../protocol/entry-values.ts';
+import { NO_KEY } from '../../protocol/key.ts';
 import { LOST, RETRIED } from '../../protocol/values/journal.ts';
 import { runView, UNREAD_LEVEL } from '../../protocol/values/run.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -39,7 +40,7 @@ export function deliverMessages(p: Processing, jobKey: number, isIdle: boolean, 
 /** Returns whether the receive has settled. */
 export function deliverTo(p: Processing, key: number, receive: Entry, isIdle: boolean, known = 0): boolean {
   const { journals } = p.state;
-  const takenKey = journals.mailboxOf(receive.processInstanceKey).first(receive.messageNames) ?? -1;
+  const takenKey = journals.mailboxOf(receive.processInstanceKey).first(receive.messageNames) ?? NO_KEY;
   const message = journals.entries.get(takenKey)?.value;
   const mayHaveLost = (): boolean => !isIdle && (winnerOver(p, receive) !== undefined || hasRival(p, receive, known));
   if (message === undefined ? !receive.isOverdue : mayHaveLost()) return false;

@@ -20,7 +20,7 @@ export function stepBackoffOf(p: Processing, jobKey: number): Partial<Value<'JOB
 export function endStepBackoffs(p: Processing, jobKey: number, elementInstanceKey: number): void {
   const { timers } = p.state;
   const pauses = new Set(pausesOf(p, jobKey).map(({ key }) => key));
-  for (const key of timers.ofElement(elementInstanceKey).filter((one) => pauses.has(timers.get(one)?.value.entryKey ?? -1)))
+  for (const key of timers.ofElement(elementInstanceKey).filter((one) => pauses.has(timers.table.known(one).value.entryKey)))
     settleByTimer(p, key);
 }
 
@@ -30,10 +30,12 @@ function pausesOf({ state: { journals } }: Processing, jobKey: number): Pause[] 
   if (journal.edition === 0) return [];
   return journal.open().flatMap(([key, sleep]) => {
     if (sleep.kind !== 'SLEEP') return [];
-    const keyOfTry = (occurrence: number): number => journal.keyOf({ kind: 'STEP', name: sleep.name, occurrence }) ?? -1;
+    const keyOfTry = (occurrence: number): number | undefined => journal.keyOf({ kind: 'STEP', name: sleep.name, occurrence });
     let tries = 0;
-    while (keyOfTry(tries + 1) >= 0) tries++;
-    const failure = journals.entries.get(keyOfTry(tries))?.value;
-    return failure?.isFailed && keyOfTry(tries) < key && sleep.openedAfter < failure.order ? { key, sleep, failure } : [];
+    while (keyOfTry(tries + 1) !== undefined) tries++;
+    const lastKey = keyOfTry(tries);
+    if (lastKey === undefined) return [];
+    const failure = journals.entries.known(lastKey).value;
+    return failure.isFailed && lastKey < key && sleep.openedAfter < failure.order ? { key, sleep, failure } : [];
   });
 }

@@ -7,7 +7,6 @@ import type { Value } from '../../protocol/value-types.ts';
 import { type NewEntry, RETRIED } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
 import { replaceLocal } from '../processing/variables.ts';
-import type { JobRow } from '../state/jobs.ts';
 import { addMark, dropMarks } from './marks.ts';
 
 /** From here on, entries are notes of codecs and SDKs. */
@@ -39,7 +38,7 @@ export function endsStep({ kind, name, occurrence, isFailed, failureType, value 
 export function endStepCheckpoints(p: Processing, jobKey: number): void {
   const replaced = replacedValues(p, jobKey);
   if (replaced.size === 0) return;
-  const { value: job } = p.state.jobs.get(jobKey) as JobRow;
+  const { value: job } = p.state.jobs.known(jobKey);
   const locals = [...p.state.variables.of(job.elementInstanceKey).values()];
   const restored = locals.map(({ name, value }) => ({ name, value: replaced.get(name) ?? value })).filter(({ value }) => value !== '');
   dropMarks(p, jobKey, 'CHECKPOINT');

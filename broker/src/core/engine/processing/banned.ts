@@ -2,6 +2,8 @@
  * Finds the process instance of a command. Commands of a banned instance are skipped, and a command
  * that makes the engine fail bans its instance.
  */
+
+import { NO_KEY } from '../../protocol/key.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
 import type { State } from '../state/state.ts';
 
@@ -16,11 +18,11 @@ export function instanceOf(state: State, command: AnyRecord): number {
     case 'JOURNAL':
       return instanceOfJob(state, command.key);
     case 'TIMER':
-      return state.timers.get(command.key)?.value.processInstanceKey ?? -1;
+      return state.timers.get(command.key)?.value.processInstanceKey ?? NO_KEY;
     case 'RUN_OUTPUT':
       return command.intent === 'EMIT' ? instanceOfJob(state, command.key) : -1;
     case 'INCIDENT':
-      return state.incidents.get(command.key)?.value.processInstanceKey ?? -1;
+      return state.incidents.get(command.key)?.value.processInstanceKey ?? NO_KEY;
     // The processor rejects the offer of a message. Without an answer it would be repeated for
     // ever.
     case 'PROCESS_MESSAGE_SUBSCRIPTION':
@@ -38,13 +40,13 @@ export function instanceOf(state: State, command: AnyRecord): number {
 }
 
 function instanceOfJob(state: State, key: number): number {
-  return state.jobs.get(key)?.value.processInstanceKey ?? -1;
+  return state.jobs.get(key)?.value.processInstanceKey ?? NO_KEY;
 }
 
 /** The process instance to ban after a command has made the engine fail; -1 for none. */
 export function instanceToBan(state: State, command: AnyRecord): number {
   if (command.valueType === 'PROCESS_INSTANCE' && command.intent === 'CANCEL') return command.key;
   if (command.valueType === 'PROCESS_INSTANCE' || command.valueType === 'PROCESS_INSTANCE_BATCH') return command.value.processInstanceKey;
-  if (command.valueType === 'HELD_COMMAND') return state.suspensions.deferred.get(command.key)?.value.processInstanceKey ?? -1;
+  if (command.valueType === 'HELD_COMMAND') return state.suspensions.deferred.get(command.key)?.value.processInstanceKey ?? NO_KEY;
   return instanceOf(state, command);
 }

@@ -33,7 +33,7 @@ export function scopeOf(p: Processing, scopeKey: number, extra?: ReadonlyMap<str
 }
 
 function visibleRow(p: Processing, scopeKey: number, name: string): VariableRow | undefined {
-  for (let key = scopeKey; key >= 0; key = p.state.elements.get(key)?.flowScopeKey ?? -1) {
+  for (let key = scopeKey; key >= 0; key = p.state.elements.flowScopeOf(key)) {
     const row = variableRow(p, key, name);
     if (row !== undefined && !isHidden(p, p.state.elements.get(key), name)) return row;
   }

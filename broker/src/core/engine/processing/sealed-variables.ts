@@ -26,7 +26,7 @@ export function unsealingProblem(stored: string, given: string): string | undefi
 export function refuseUnsealing(p: Processing, scopeKeys: readonly number[], given: string): Rejection | undefined {
   const scopes = new Set(scopeKeys);
   for (const key of scopes) {
-    const parentKey = p.state.elements.get(key)?.flowScopeKey ?? -1;
+    const parentKey = p.state.elements.flowScopeOf(key);
     if (parentKey >= 0) scopes.add(parentKey);
   }
   for (const { name, value } of documentMembers(given))

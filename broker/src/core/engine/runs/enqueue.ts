@@ -106,7 +106,7 @@ function keptUntil(p: Processing, value: Creation, sharedKey: bigint | undefined
 /** A debounced run reserves its id only so that later calls find it. It does not cut short the `keepId` of another run. */
 function reservesDebounced(p: Processing, value: Creation): boolean {
   const { creations } = p.state;
-  const [reservation, last] = [findReservation(p, value), creations.get(creations.runningWith(value).at(-1) ?? -1)?.value.enqueued];
+  const [reservation, last] = [findReservation(p, value), creations.get(creations.runningWith(value).at(-1))?.value.enqueued];
   return reservation === undefined || (last?.runKey === reservation.runKey && last.debounceMs > 0);
 }
 

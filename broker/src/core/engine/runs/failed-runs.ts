@@ -5,7 +5,7 @@ import { counterOfKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { sharesRoutingKeys } from '../../protocol/routing-key-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { type FailedRun } from '../../protocol/values/failed-run.ts';
+import type { FailedRun } from '../../protocol/values/failed-run.ts';
 import { jobOptions, RUN_KEEP_MS_MIN } from '../../protocol/values/job-options.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { EngineConfig, Processing, Processors } from '../processing/processing.ts';
@@ -50,7 +50,8 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
   const id = { tenantId, bpmnProcessId, businessId: view.businessId, idInSequence: view.idInSequence };
   // Runs with one id can overlap, and then the later one may have failed first.
-  const isOutdated = (p.state.failedRuns.withId(id)?.value.processInstanceKey ?? -1) > key;
+  const other = p.state.failedRuns.withId(id)?.value;
+  const isOutdated = other !== undefined && other.processInstanceKey > key;
   p.emit('FAILED_RUN', 'KEPT', key, {
     processInstanceKey: key,
     tenantId,
@@ -69,7 +70,8 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
 
 /** In a sequence, such a run holds the id, and so refuses the retry itself. */
 function hasOpenSuccessor(p: Processing, id: BusinessId, { idInSequence }: Asked['view'], key: number): boolean {
-  return idInSequence === '' && (p.state.creations.runningWith(id).at(-1) ?? -1) > key;
+  const latest = idInSequence === '' ? p.state.creations.runningWith(id).at(-1) : undefined;
+  return latest !== undefined && latest > key;
 }
 
 export function failedRunBytesMax(config: EngineConfig): number {

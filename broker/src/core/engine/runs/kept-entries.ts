@@ -110,7 +110,7 @@ export function isNamed(entry: Pick<Entry, 'name'>, name: string): boolean {
 /** The entries before the first one with this name, and any key. `settled` are in their order. */
 function entriesBefore<E extends Settled>(settled: readonly E[], name: string): readonly E[] | Problem {
   const index = settled.findIndex((entry) => isNamed(entry, name));
-  const lastEnd = settled[index - 1]?.endTime ?? -1;
+  const lastEnd = settled[index - 1]?.endTime ?? Number.NEGATIVE_INFINITY;
   if (index >= 0) return settled.filter((entry, at) => at < index || (at > index && hasLostRace(entry) && entry.startTime < lastEnd));
   return {
     problem: `Expected a finished step '${name}' in the journal of the run, but there is none: without a step, a failed run goes on behind its last one`,

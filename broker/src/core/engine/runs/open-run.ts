@@ -2,6 +2,7 @@
 import { documentOfVariables } from '../../protocol/document.ts';
 import { elementsOfRun } from '../../protocol/expand-record.ts';
 import { isJobDefinition, JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
+import { NO_KEY } from '../../protocol/key.ts';
 import { type RunState, type RunView, runView } from '../../protocol/values/run.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { BusinessId } from '../state/creations.ts';
@@ -24,7 +25,7 @@ export function openRun({ state: { elements, jobs, plainRuns }, models }: Proces
   const instance = elements.get(key);
   if (instance?.elementType !== 'PROCESS' || instance.state === 'TERMINATING') return undefined;
   if (!isJobDefinition(models.process(instance.processDefinitionKey))) return undefined;
-  const jobKey = elements.get(taskOfRun(elements, key))?.jobKey ?? -1;
+  const jobKey = elements.get(taskOfRun(elements, key))?.jobKey ?? NO_KEY;
   return { instance, jobKey, job: jobs.get(jobKey) };
 }
 
@@ -49,7 +50,7 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
   const { creations, variables, incidents } = p.state;
   const { key, tenantId, processDefinitionKey, parentProcessInstanceKey: callerKey } = run.instance;
   const [state, job, creation] = [stateOfRun(p, run), run.job?.value, creations.get(key)?.value];
-  const incident = state === 'FAILED' ? incidents.get(incidents.ofJob(run.jobKey) ?? -1)?.value : undefined;
+  const incident = state === 'FAILED' ? incidents.table.get(incidents.ofJob(run.jobKey))?.value : undefined;
   return runView.complete({
     type: p.models.element(processDefinitionKey, JOB_TASK_ID).name,
     tenantId,

@@ -128,7 +128,7 @@ function inherit(p: Processing, creation: Creation, keys: readonly number[]): nu
 }
 
 function reservationKeyOf(p: Processing, key: number): bigint {
-  return p.state.creations.get(key)?.value.enqueued.runKey ?? -1n;
+  return p.state.creations.table.known(key).value.enqueued.runKey;
 }
 
 function needsId(p: Processing, key: number): boolean {
@@ -139,8 +139,9 @@ function needsId(p: Processing, key: number): boolean {
 /** Whether a run of this partition, other than `exceptKey`, still needs the reservation in `runKey`. */
 export function isShared(p: Processing, creation: Creation, exceptKey = -1): boolean {
   const { creations } = p.state;
-  const shares = (key: number): boolean => key !== exceptKey && creations.get(key)?.value.enqueued.runKey === creation.enqueued.runKey;
-  if (isInSequence(creation)) return shares(creations.firstOfSequence(creation) ?? -1);
+  const shares = (key: number | undefined): boolean =>
+    key !== exceptKey && creations.get(key)?.value.enqueued.runKey === creation.enqueued.runKey;
+  if (isInSequence(creation)) return shares(creations.firstOfSequence(creation));
   return creations.runningWith(creation).some((key) => shares(key) && needsId(p, key));
 }
 

@@ -13,8 +13,6 @@ import { contextOf, type ElementContext, type Failure } from '../processing/elem
 import type { Processing } from '../processing/processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { packOutcomes } from '../state/fan-out-outcomes.ts';
-import type { JobRow } from '../state/jobs.ts';
-import type { Entry } from '../state/journals.ts';
 import { keepFailedRun } from './failed-runs.ts';
 import { keepChild, keepOpenChildren } from './kept-children.ts';
 import { beginUndo } from './undo.ts';
@@ -49,7 +47,7 @@ export function exhaustJob(context: ElementContext, failure: Failure, jobKey: nu
 }
 
 export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number, failureMessage: string): void {
-  const { run, type, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = (p.state.jobs.get(jobKey) as JobRow).value;
+  const { run, type, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = p.state.jobs.known(jobKey).value;
   // A retry would open them anew, and they would take a message.
   loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
   // A retry takes the variables over without their mark.
@@ -84,7 +82,7 @@ function longEntriesOf(p: Processing, jobKey: number, instanceKey: number): Valu
     .keys()
     .sort((one, other) => one - other);
   return [...journals.of(jobKey).keys(), ...messages].flatMap((entryKey) => {
-    const entry = journals.entries.get(entryKey)?.value as Entry;
+    const entry = journals.entries.known(entryKey).value;
     const { value, failureMessage } = entry;
     if (entry.form === 'KEPT_CHILD') return [];
     const outcomes = entry.form === 'FAN_OUT' && entry.order > 0 ? packOutcomes(journals, entry) : undefined;

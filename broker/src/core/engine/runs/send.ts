@@ -136,7 +136,7 @@ export function unreadInput(p: Processing, jobKey: number, job: Value<'JOB'>): s
   const { journals } = p.state;
   const mailbox = journals.mailboxOf(job.processInstanceKey);
   if (mailbox.size === 0) return undefined;
-  return journals.entries.get(mailbox.firstWithInput(hasReceived(p, jobKey, job) ? 0 : job.processInstanceKey) ?? -1)?.value.keptValue;
+  return journals.entries.get(mailbox.firstWithInput(hasReceived(p, jobKey, job) ? 0 : job.processInstanceKey))?.value.keptValue;
 }
 
 /** Gives the messages of a run whose job has completed to the next run with its id, which it starts if there is none. */

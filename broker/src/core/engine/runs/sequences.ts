@@ -47,7 +47,7 @@ export function joinsAway(p: Processing, creation: Creation): boolean {
 /** The key in the reservation that a new run shares with the earlier ones: -1 if they have none. Undefined: it shares nothing. */
 export function sharedKeyOf(p: Processing, creation: Creation): bigint | undefined {
   const { creations } = p.state;
-  if (isInSequence(creation)) return creations.get(creations.firstOfSequence(creation) ?? -1)?.value.enqueued.runKey;
+  if (isInSequence(creation)) return creations.get(creations.firstOfSequence(creation))?.value.enqueued.runKey;
   if (!joinsAway(p, creation)) return undefined;
   const sequence = sequenceOfId(p, creation).flatMap(({ instance }) => creations.get(instance.key)?.value.enqueued ?? []);
   const { debounceMs, latestWins } = creation.enqueued;
@@ -73,7 +73,7 @@ export function advanceSequence(p: Processing, asked: Value<'RUN'>): void {
   const { creations } = p.state;
   const first = asked.isSequence ? creations.firstOfSequence(asked) : sequenceOfId(p, asked)[0]?.instance.key;
   if (first === undefined && asked.isSequence) freeId(p, creationWith(asked, asked.otherKey, SEQUENCE_PREFIX));
-  const run = openRun(p, first ?? -1);
+  const run = first === undefined ? undefined : openRun(p, first);
   if (run?.job === undefined || !waitsForTurn(run)) return;
   const { value } = p.emit('JOB', 'UNPARKED', run.jobKey, { ...run.job.value, recurringTime: -1 });
   offerJobAt(p, run.jobKey, value, run.job.value.recurringTime);

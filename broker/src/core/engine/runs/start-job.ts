@@ -17,7 +17,6 @@ import { createJob, type JobPlan } from '../jobs/jobs.ts';
 import { contextOf, type ElementContext, valueInScope } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
-import type { ElementInstanceRow } from '../state/element-instances.ts';
 
 const NO_HEADERS = {};
 
@@ -62,7 +61,7 @@ export function startJob(p: Processing, instance: NewInstance, options: JobOptio
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', processInstanceKey, process);
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', processInstanceKey, process);
   const task = p.models.element(processDefinitionKey, JOB_TASK_ID);
-  const value = valueInScope(p.state.elements.get(processInstanceKey) as ElementInstanceRow, task);
+  const value = valueInScope(p.state.elements.known(processInstanceKey), task);
   const { key } = p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', p.nextKey(), value);
   createJob(contextOf(p, key) as ElementContext, planOf(p, processDefinitionKey, options, start), membersOf(p, options, start));
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);

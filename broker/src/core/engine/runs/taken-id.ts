@@ -40,7 +40,8 @@ function admitBeside(p: Processing, value: Creation, reservation: IdReservation 
   const runKey = reservation?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
-  if (reservation === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
+  if (reservation === undefined && running !== undefined && !isInSequence(value) && isUndoing(p, openRun(p, running)))
+    return succeed(p, value);
   if (ifExists === 'KEEP')
     return isSharedSequence(value, reservation) ? keepInSequence(p, value, reservation, running) : keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
@@ -59,7 +60,7 @@ function hasEnded(p: Processing, value: Creation, reservation: IdReservation | u
 function lastRunning(p: Processing, value: Creation): number | undefined {
   const { creations } = p.state;
   const keys = creations.runningWith(value);
-  const shares = (key: number): boolean => (creations.get(key)?.value.enqueued.runKey ?? -1n) >= 0n;
+  const shares = (key: number): boolean => creations.table.known(key).value.enqueued.runKey >= 0n;
   return (keys.length > 1 && isAway(p, value) ? keys.findLast(shares) : undefined) ?? keys.at(-1);
 }
 
@@ -132,7 +133,8 @@ function succeed(p: Processing, value: Creation): Admission {
 
 /** Gives a run with the id that is still delayed the new input, options and time. */
 function debounce(p: Processing, value: Creation): Admission {
-  const run = openRun(p, p.state.creations.runningWith(value).at(-1) ?? -1);
+  const latest = p.state.creations.runningWith(value).at(-1);
+  const run = latest === undefined ? undefined : openRun(p, latest);
   if (run?.job === undefined || !isDelayed(run.job) || run.job.value.recurringTime <= p.nowMs) return 'free';
   p.emit('JOB', 'DELAYED', run.jobKey, renewed(p, run.job.value, value));
   return replaceInput(p, run, value);

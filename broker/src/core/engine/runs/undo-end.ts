@@ -6,7 +6,6 @@ import { settleCall } from '../journal/calls.ts';
 import { dropMarks } from '../journal/marks.ts';
 import { contextOf, failure } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';
-import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { failRun, terminateRun } from './run-end.ts';
 
@@ -15,7 +14,7 @@ const LOST_NAMES_MAX = 10;
 
 /** No step of the interrupted attempt runs any more, so the next worker can undo them all. */
 export function offerUndo(p: Processing, jobKey: number): void {
-  const { state, value } = p.state.jobs.get(jobKey) as JobRow;
+  const { state, value } = p.state.jobs.known(jobKey);
   if (state === 'ACTIVATED') p.emit('JOB', 'YIELDED', jobKey, { ...value, deadline: -1 });
   if (p.state.journals.of(jobKey).undoableCount === 0) finishUndo(p, jobKey);
   else announceJob(p, value);
@@ -24,7 +23,7 @@ export function offerUndo(p: Processing, jobKey: number): void {
 /** All recorded steps are undone. Ends the run, unless a step may have had an effect that nobody has recorded. */
 export function finishUndo(p: Processing, jobKey: number): void {
   const lost = p.state.journals.of(jobKey).marks('STARTED');
-  const { value: job } = p.state.jobs.get(jobKey) as JobRow;
+  const { value: job } = p.state.jobs.known(jobKey);
   const context = lost.length === 0 ? undefined : contextOf(p, job.elementInstanceKey);
   if (context === undefined) return endUndoneRun(p, jobKey);
   const names = lost.slice(0, LOST_NAMES_MAX).map(([, { name }]) => `'${name}'`);
@@ -46,7 +45,7 @@ export function finishUndo(p: Processing, jobKey: number): void {
 /** Ends a run in the way that was put off. */
 export function endUndoneRun(p: Processing, jobKey: number): void {
   const { processInstanceKey, failureType, failureMessage, failureCode, keptValue: value } = p.state.journals.of(jobKey).undoing as Entry;
-  const job = p.state.jobs.get(jobKey) as JobRow;
+  const job = p.state.jobs.known(jobKey);
   const root = p.state.elements.get(processInstanceKey);
   if (root === undefined) return;
   // Otherwise its worker would be told of a cancellation.

@@ -53,7 +53,7 @@ export class Creations {
     return key === undefined ? undefined : this.table.get(key);
   }
 
-  get(processInstanceKey: number): CreationRow | undefined {
+  get(processInstanceKey: number | undefined): CreationRow | undefined {
     return this.table.get(processInstanceKey);
   }
 

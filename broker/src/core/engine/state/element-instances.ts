@@ -2,8 +2,11 @@
  * Element instances: every process, scope and flow node that is active, and the sequence flows that
  * arrived at their targets.
  */
+
+import { NO_KEY } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { ElementType, EventType } from '../../protocol/values/process-instance.ts';
+import { existing } from './existing.ts';
 import { GroupIndex } from './group-index.ts';
 import type { Residency } from './residency.ts';
 import { type Cell, Table } from './table.ts';
@@ -142,8 +145,18 @@ export class ElementInstances {
     this.#plainRuns = plainRuns;
   }
 
-  get(key: number): ElementInstanceRow | undefined {
-    return this.cell(key)?.row;
+  get(key: number | undefined): ElementInstanceRow | undefined {
+    return key === undefined ? undefined : this.cell(key)?.row;
+  }
+
+  /** Returns an element instance that must exist. */
+  known(key: number): ElementInstanceRow {
+    return existing(this.get(key), 'element instance', key);
+  }
+
+  /** The key of the scope around an element instance. {@link NO_KEY} for a process, and for a key without an element instance. */
+  flowScopeOf(key: number): number {
+    return this.get(key)?.flowScopeKey ?? NO_KEY;
   }
 
   /** Returns what holds the row of an element instance while the step goes on. */
@@ -163,7 +176,7 @@ export class ElementInstances {
 
   /** Changes members of a row that must exist; a missing row is a bug, kept visible. */
   change(key: number, members: Partial<ElementInstanceRow>): void {
-    this.table.put(key, Object.assign(copyOf(this.#known(key)), members));
+    this.table.put(key, Object.assign(copyOf(this.known(key)), members));
   }
 
   /** The open job of an element instance is another one, or none (-1). */
@@ -176,7 +189,7 @@ export class ElementInstances {
 
   /** The next phase of an element instance begins; its listeners begin anew. */
   enterPhase(key: number, state: ElementState): void {
-    const row = copyOf(this.#known(key));
+    const row = copyOf(this.known(key));
     row.state = state;
     row.listenersDone = 0;
     this.table.put(key, row);
@@ -284,12 +297,6 @@ export class ElementInstances {
   #leave(key: number, row: ElementInstanceRow): void {
     if (row.flowScopeKey < 0) this.#count(row.processDefinitionKey, -1);
     else this.#children.remove(row.flowScopeKey, key);
-  }
-
-  #known(key: number): ElementInstanceRow {
-    const row = this.get(key);
-    if (row === undefined) throw new Error(`Expected element instance ${key} to exist, but it does not`);
-    return row;
   }
 
   #count(processDefinitionKey: number, by: number): void {

@@ -3,6 +3,7 @@
  * jobs of one call share it.
  */
 
+import { NO_KEY } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { AgeIndex } from './heap.ts';
@@ -30,7 +31,7 @@ export class EnqueueRequests {
 
   /** The instance that an earlier command with the same request id and part has started; -1 if there is none. */
   find(value: Value<'PROCESS_INSTANCE_CREATION'>): number {
-    return this.table.get(nameOf(value))?.keys[value.enqueued.requestPart - 1] ?? -1;
+    return this.table.get(nameOf(value))?.keys[value.enqueued.requestPart - 1] ?? NO_KEY;
   }
 
   /** What an earlier SEND with the same request id and the same reference to a run has done. */

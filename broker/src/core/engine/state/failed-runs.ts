@@ -113,7 +113,7 @@ export class FailedRuns {
       .slice(0, max);
     for (const [index, key] of keys.entries()) {
       this.paged.requireFrom(keys, index);
-      yield [key, this.table.get(key) as FailedRunRow];
+      yield [key, this.table.known(key)];
     }
   }
 

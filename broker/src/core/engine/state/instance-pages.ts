@@ -3,6 +3,7 @@
  * only there is a row of an instance that is paged out.
  */
 
+import { NO_KEY } from '../../protocol/key.ts';
 import type { ElementInstanceRow, ElementInstances } from './element-instances.ts';
 import { laneOf } from './job-lanes.ts';
 import { backsOffInMemory, type JobRow, type Jobs, queueName, type UserTasks, waitingJobOf } from './jobs.ts';
@@ -98,17 +99,17 @@ export class InstancePages {
     >[];
     this.#tables = new Map(tables.map((table) => [table.id, table]));
     elements.table.watch((key, before, after) => {
-      const instance = (after ?? before)?.processInstanceKey ?? -1;
+      const instance = (after ?? before)?.processInstanceKey ?? NO_KEY;
       if (after === undefined) this.#deleted(key);
       if (after === undefined && instance === key) this.#ended(key);
       else this.#touch(instance);
     });
-    const touchScope = (scopeKey = -1): void => this.#touch(elements.table.get(scopeKey)?.processInstanceKey ?? -1);
+    const touchScope = (scopeKey = -1): void => this.#touch(elements.table.get(scopeKey)?.processInstanceKey ?? NO_KEY);
     elements.flows.watch((scopeKey) => touchScope(scopeKey));
     variables.table.watch((_key, before, after) => touchScope((after ?? before)?.scopeKey));
     const changed = (key: number, before: WorkRow | undefined, after: WorkRow | undefined): void => {
       if (after === undefined) this.#deleted(key);
-      this.#touch((after ?? before)?.value.processInstanceKey ?? -1);
+      this.#touch((after ?? before)?.value.processInstanceKey ?? NO_KEY);
     };
     jobs.table.watch((key, before, after) => {
       if (after !== undefined || before?.input === undefined) return changed(key, before, after);
@@ -117,7 +118,7 @@ export class InstancePages {
       this.#ended(before.value.processInstanceKey);
     });
     userTasks.table.watch(changed);
-    journals.entries.watch((_key, before, after) => this.#touch((after ?? before)?.value.processInstanceKey ?? -1));
+    journals.entries.watch((_key, before, after) => this.#touch((after ?? before)?.value.processInstanceKey ?? NO_KEY));
   }
 
   /** Number of instances that have changed, are alive and have no page in the store. */
@@ -304,7 +305,7 @@ export class InstancePages {
 
   #rowsOfPlainRun(instance: number, jobKey: number, max: number): PageRow[] | undefined {
     const { jobs, journals } = this.#of;
-    const rows: PageRow[] = [{ table: jobs.table.id, key: jobKey, row: jobs.table.get(jobKey) as JobRow }];
+    const rows: PageRow[] = [{ table: jobs.table.id, key: jobKey, row: jobs.table.known(jobKey) }];
     const [mailbox, journal] = [journals.mailboxOf(instance), journals.of(jobKey)];
     if (mailbox.size + journal.size === 0) return rows;
     if (Number.isFinite(max) && exceedsPage(journal, mailbox.size)) return undefined;

@@ -4,6 +4,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
 import { PAGED_BACKOFF_LEVEL } from '../upgrade/applier-levels.ts';
 import type { RunExpansion } from './element-instances.ts';
+import { existing } from './existing.ts';
 import { DueIndex, Heap } from './heap.ts';
 import { type JobLanes, laneOf } from './job-lanes.ts';
 import { compareJobs, PagedJobs, type WaitingJob } from './paged-jobs.ts';
@@ -131,10 +132,16 @@ export class Jobs {
     return row;
   }
 
+  /** Returns a job that must exist. */
+  known(key: number): JobRow {
+    return existing(this.get(key), 'job', key);
+  }
+
   /** Stops the step if the job at `index` is paged out. The next ones are then loaded with it. */
   requireFrom(keys: readonly number[], index: number): void {
-    const isMissing = (key: number): boolean => this.#residency.isUnknown(key) && !this.table.has(key);
-    if (isMissing(keys[index] ?? -1)) this.#residency.stop(keys.slice(index, index + JOBS_AHEAD).filter(isMissing));
+    const isMissing = (one: number): boolean => this.#residency.isUnknown(one) && !this.table.has(one);
+    const key = keys[index];
+    if (key !== undefined && isMissing(key)) this.#residency.stop(keys.slice(index, index + JOBS_AHEAD).filter(isMissing));
   }
 
   /** Without a `bucket`, a job keeps the one that it has, as long as its limit has the same expression. */
@@ -418,7 +425,7 @@ export class Incidents {
 
   /** The oldest of these. */
   firstIn(processInstanceKey: number): IncidentRow | undefined {
-    return this.table.get(this.#within.first(processInstanceKey) ?? -1);
+    return this.table.get(this.#within.first(processInstanceKey));
   }
 
   get(key: number): IncidentRow | undefined {

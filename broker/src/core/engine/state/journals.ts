@@ -267,7 +267,7 @@ export class Journals {
   }
 
   /** The entry with this key, if it is open. */
-  openEntry(key: number): Entry | undefined {
+  openEntry(key: number | undefined): Entry | undefined {
     const entry = this.entries.get(key)?.value;
     return entry?.order === 0 ? entry : undefined;
   }

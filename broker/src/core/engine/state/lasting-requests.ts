@@ -25,7 +25,7 @@ export class LastingRequests {
   }
 
   find(digest: string): FirstAnswer | undefined {
-    return this.table.get(this.byDigest.first(digest) ?? -1);
+    return this.table.get(this.byDigest.first(digest));
   }
 
   forget(keys: readonly number[]): void {

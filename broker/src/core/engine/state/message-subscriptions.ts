@@ -2,7 +2,7 @@
  * Who waits for a message: element instances, on both partitions that take part, and process
  * definitions.
  */
-import { clusterOfKey, counterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../protocol/key.ts';
+import { clusterOfKey, counterOfKey, NO_KEY, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy, OrderedGroups } from './group-index.ts';
 import { PagedMap } from './paged-map.ts';
@@ -283,7 +283,7 @@ export class ProcessMessageSubscriptions {
 
   /** The first subscription that a partition has not acknowledged and will be asked for again. */
   firstCreating(partitionId: number): number | undefined {
-    return this.#creating.of(String(partitionId)).find((key) => !this.#isBanned(this.table.get(key)?.value.processInstanceKey ?? -1));
+    return this.#creating.of(String(partitionId)).find((key) => !this.#isBanned(this.table.known(key).value.processInstanceKey));
   }
 
   /**
@@ -418,7 +418,7 @@ export class SettledSubscriptions {
   settleBefore(subscription: Subscription): void {
     const requester = requesterOf(subscription);
     const { firstUnacknowledged, askedPartitionId } = subscription;
-    if (firstUnacknowledged <= (this.firstUnacknowledged.get(requester)?.counter ?? -1)) return;
+    if (firstUnacknowledged <= (this.firstUnacknowledged.get(requester)?.counter ?? NO_KEY)) return;
     this.firstUnacknowledged.put(requester, { counter: firstUnacknowledged });
     const settled = this.#ofRequester.of(String(requester)).filter((one) => this.#isBefore({ subscriptionKey: one, askedPartitionId }));
     for (const key of settled) this.table.delete(String(key));
@@ -432,7 +432,7 @@ export class SettledSubscriptions {
   }
 
   #isBefore(subscription: Pick<Subscription, 'subscriptionKey' | 'askedPartitionId'>): boolean {
-    return counterOfKey(subscription.subscriptionKey) < (this.firstUnacknowledged.get(requesterOf(subscription))?.counter ?? -1);
+    return counterOfKey(subscription.subscriptionKey) < (this.firstUnacknowledged.get(requesterOf(subscription))?.counter ?? NO_KEY);
   }
 }
 

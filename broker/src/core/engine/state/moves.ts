@@ -1,5 +1,5 @@
 /** Process instances that leave this partition, the verdicts on those that come, and the keys that these had before. */
-import { counterOfKey, PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey, wireKey } from '../../protocol/key.ts';
+import { counterOfKey, NO_KEY, PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { AnyCommand } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { KeyPair } from '../../protocol/values/instance-rows.ts';
@@ -121,7 +121,7 @@ export class Moves {
 
   /** No higher key belongs to an instance that has left. */
   get lastMovedKey(): number {
-    return this.#partition.counters.get(LAST_MOVED_KEY)?.value ?? -1;
+    return this.#partition.counters.get(LAST_MOVED_KEY)?.value ?? NO_KEY;
   }
 
   /** Keys up to this one may belong to instances that are elsewhere now. */
@@ -161,7 +161,7 @@ export class Moves {
 
   /** The former keys of a job that {@link cameLeased}. */
   formerKeysOfJob(jobKey: number): readonly bigint[] {
-    const pairs = this.formerKeys.get(this.#byLeasedJob.first(jobKey) ?? -1)?.pairs ?? [];
+    const pairs = this.formerKeys.get(this.#byLeasedJob.first(jobKey))?.pairs ?? [];
     return pairs.filter(({ key }) => key === jobKey).map(({ otherKey }) => otherKey);
   }
 

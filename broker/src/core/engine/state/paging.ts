@@ -1,4 +1,6 @@
 /** Foresees what is needed of the rows that are paged out, so that few reads bring it. No result depends on this. */
+
+import { NO_KEY } from '../../protocol/key.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { isInSequence } from './creations.ts';
@@ -100,7 +102,7 @@ class Needs {
 
   #incident(key: number): void {
     const { incidents } = this.#state;
-    if (!this.#row(incidents.paged, key)) this.#instance(incidents.get(key)?.value.processInstanceKey ?? -1);
+    if (!this.#row(incidents.paged, key)) this.#instance(incidents.get(key)?.value.processInstanceKey ?? NO_KEY);
   }
 
   #buffered(key: number): void {

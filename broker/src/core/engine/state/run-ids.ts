@@ -1,7 +1,9 @@
 /** The reserved ids and sequences. Until a reservation is migrated, it is a message with the same key, and is found there. */
+
+import { NO_KEY } from '../../protocol/key.ts';
 import { isReservation, messageNamed, reservationOfMessage } from '../../protocol/legacy-reservations.ts';
 import type { TenantUse } from '../../protocol/shared-limit.ts';
-import { type IdReservation, type ReservationName } from '../../protocol/values/run-id.ts';
+import type { IdReservation, ReservationName } from '../../protocol/values/run-id.ts';
 import { groupName } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import type { Messages } from './messages.ts';
@@ -56,9 +58,9 @@ export class RunIds {
 
   /** -1 without a reservation. One that is leaving may have a newer one beside it, and then that counts. */
   keyOf(name: ReservationName): number {
-    const key = this.table.size === 0 ? -1 : (this.#byName.keys(nameOf(name)).at(-1) ?? -1);
+    const key = this.table.size === 0 ? -1 : (this.#byName.keys(nameOf(name)).at(-1) ?? NO_KEY);
     if (this.#legacyKeys.size === 0) return key;
-    const legacyKey = this.#messages.keyOfId(messageNamed(name)) ?? -1;
+    const legacyKey = this.#messages.keyOfId(messageNamed(name)) ?? NO_KEY;
     return legacyKey > key && this.#legacyKeys.has(0, legacyKey) ? legacyKey : key;
   }
 

@@ -2,6 +2,8 @@
  * Decides the state of an open run, which is that of its job. Each event says on its own which state it leaves, so a change needs no
  * record beside it. The appliers and the history both ask here, and `test/features/runs/run-state.test.ts` compares them.
  */
+
+import { NO_KEY } from '../../protocol/key.ts';
 import type { Intent, Value } from '../../protocol/value-types.ts';
 import type { RunState } from '../../protocol/values/run.ts';
 import type { ElementInstances } from './element-instances.ts';
@@ -55,7 +57,7 @@ export function lacksWorker({ state, value }: JobRow): boolean {
 
 /** The element instance of the job of a run; -1 if there is none. A modification can add more, and then the latest job counts. */
 export function taskOfRun(elements: ElementInstances, key: number): number {
-  const jobKeyOf = (taskKey: number): number => elements.get(taskKey)?.jobKey ?? -1;
+  const jobKeyOf = (taskKey: number): number => elements.get(taskKey)?.jobKey ?? NO_KEY;
   let latest = -1;
   for (const taskKey of elements.children(key)) if (latest < 0 || jobKeyOf(taskKey) > jobKeyOf(latest)) latest = taskKey;
   return latest;

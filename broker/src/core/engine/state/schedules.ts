@@ -68,7 +68,7 @@ export class Schedules {
 
   /** With the frozen ones. */
   named(name: string): ScheduleValue | undefined {
-    return this.table.get(this.keyOf(name) ?? -1)?.value ?? this.frozen(name);
+    return this.table.get(this.keyOf(name))?.value ?? this.frozen(name);
   }
 
   frozen(name: string): ScheduleValue | undefined {

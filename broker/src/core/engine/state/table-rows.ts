@@ -1,12 +1,13 @@
 /** Takes the rows of a move out of their tables, and puts them in. For appliers. */
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
-import type { ElementInstanceRow } from '../state/element-instances.ts';
-import type { UserTaskRow } from '../state/jobs.ts';
-import type { State } from '../state/state.ts';
-import { instanceSuspensionId } from '../state/suspensions.ts';
-import { TABLES, type TableName } from '../state/tables.ts';
-import { variableRowOf } from '../state/variables.ts';
+import type { ElementInstanceRow } from './element-instances.ts';
+import { existing } from './existing.ts';
+import type { UserTaskRow } from './jobs.ts';
 import { MOVED_TABLES } from './moved-tables.ts';
+import type { State } from './state.ts';
+import { instanceSuspensionId } from './suspensions.ts';
+import { TABLES, type TableName } from './tables.ts';
+import { variableRowOf } from './variables.ts';
 
 export type ListName = keyof InstanceRows;
 type Entry<L extends ListName> = InstanceRows[L][number];
@@ -66,7 +67,8 @@ export function removeRows(state: State, rows: InstanceRows, lists: readonly Lis
   for (const { key } of rows.elements) state.plainRuns.expand(key);
   for (const list of lists.toReversed()) {
     // A job also leaves its lane, and output has chunks.
-    const table = list === 'jobs' || list === 'outputs' ? state[list] : state.tables.get(TABLE_IDS.get(list) ?? -1);
+    const table =
+      list === 'jobs' || list === 'outputs' ? state[list] : state.tables.get(existing(TABLE_IDS.get(list), 'the table of the list', list));
     for (const { key } of rows[list].toReversed())
       if (list === 'suspensions') state.suspensions.table.delete(instanceSuspensionId(key));
       else table?.delete(key);

@@ -1,6 +1,7 @@
 /** The table: rows of one kind, with indexes, undo, and hand-over to the store on disk. */
 
 import { completeRow } from '../upgrade/stored-rows.ts';
+import { existing } from './existing.ts';
 import { PagedMap } from './paged-map.ts';
 import { rowBytes } from './row-bytes.ts';
 import { type Payload, ROW_PAYLOADS } from './row-payloads.ts';
@@ -66,6 +67,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   /** Number in the store on disk, see {@link TABLES}. */
   readonly id: number;
   readonly name: TableName;
+  readonly #rowName: string;
   readonly #undoLog: UndoLog;
   readonly #payloadOf: ((row: R) => Payload) | undefined;
   readonly #cells = new PagedMap<K, OwnCell<K, R>>();
@@ -87,6 +89,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   constructor(name: TableName, undoLog: UndoLog) {
     this.id = TABLES[name];
     this.name = name;
+    this.#rowName = `${name} row`;
     this.#undoLog = undoLog;
     this.#payloadOf = ROW_PAYLOADS[name] as ((row: R) => Payload) | undefined;
     undoLog.register(this);
@@ -128,8 +131,14 @@ export class Table<K extends number | string, R extends object> implements Undoa
     return bytes;
   }
 
-  get(key: K): R | undefined {
-    return this.cell(key)?.row;
+  /** Also takes the result of a search that has found no key. */
+  get(key: K | undefined): R | undefined {
+    return key === undefined ? undefined : this.cell(key)?.row;
+  }
+
+  /** Returns a row that must exist, such as one whose key an index has just given. See {@link existing}. */
+  known(key: K): R {
+    return existing(this.cell(key), this.#rowName, key).row;
   }
 
   /** Like {@link get}, but a row that is not in memory is undefined, too. */
@@ -333,9 +342,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   #ownCell(key: K): OwnCell<K, R> {
-    const cell = this.#find(key);
-    if (cell === undefined) throw new Error(`Expected row ${key} in the table ${this.name}, but there is none`);
-    return cell;
+    return existing(this.#find(key), this.#rowName, key);
   }
 
   #mark(cell: OwnCell<K, R>): void {

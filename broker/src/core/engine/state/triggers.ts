@@ -74,7 +74,7 @@ export class EventTriggers {
    */
   isAnyStarting(scopeKey: number, interruptedBy: string): boolean {
     for (const key of this.#ofScope.keys(scopeKey)) {
-      const row = this.table.get(key) as EventTriggerRow;
+      const row = this.table.known(key);
       if (row.startsElementId !== '' && (interruptedBy === '' || interruptedBy === row.targetElementId)) return true;
     }
     return false;
@@ -168,7 +168,7 @@ export class SignalSubscriptions {
 
   /** Whether an element instance waits for a signal. */
   isAwaited({ tenantId, signalName }: Value<'SIGNAL'>): boolean {
-    return this.#byName.of(groupName(tenantId, signalName)).some((key) => (this.get(key)?.value.catchEventInstanceKey ?? -1) >= 0);
+    return this.#byName.of(groupName(tenantId, signalName)).some((key) => this.table.known(key).value.catchEventInstanceKey >= 0);
   }
 
   /**
@@ -298,7 +298,7 @@ export class CompensationSubscriptions {
   }
 
   #hasIn(scopeKey: number, fits: (row: CompensationRow) => boolean): boolean {
-    for (const key of this.#ofScope.each(scopeKey)) if (fits(this.table.get(key) as CompensationRow)) return true;
+    for (const key of this.#ofScope.each(scopeKey)) if (fits(this.table.known(key))) return true;
     return false;
   }
 

@@ -29,7 +29,7 @@ function triggerChanged(p: Processing, from: number): void {
     for (const key of subscriptionsSeeing(p, changes)) {
       const value = depths.has(key) ? undefined : p.state.conditionalSubscriptions.get(key)?.value;
       // A condition is tested when its event opens. Changes before that must not trigger it again.
-      const opened = openedAt.get(key) ?? -1;
+      const opened = openedAt.get(key) ?? Number.NEGATIVE_INFINITY;
       if (value !== undefined && changes.some(({ variable, index }) => index > opened && watches(value, variable)))
         depths.set(key, depthOf(p, value.scopeKey));
     }
@@ -76,8 +76,8 @@ function subscriptionsSeeing(p: Processing, [change]: readonly Change[]): readon
   const scopes = scopesBelow(p, scopeKey, waiting);
   if (scopes !== undefined) return scopes.flatMap((scope) => conditionalSubscriptions.ofElement(scope));
   const isSeen = (key: number): boolean => {
-    let scope = conditionalSubscriptions.get(key)?.value.scopeKey ?? -1;
-    while (scope >= 0 && scope !== scopeKey) scope = elements.get(scope)?.flowScopeKey ?? -1;
+    let scope = conditionalSubscriptions.table.known(key).value.scopeKey;
+    while (scope >= 0 && scope !== scopeKey) scope = elements.flowScopeOf(scope);
     return scope === scopeKey;
   };
   return [...conditionalSubscriptions.ofInstance(processInstanceKey)].filter(isSeen);
@@ -97,7 +97,7 @@ function scopesBelow(p: Processing, scopeKey: number, max: number): readonly num
 
 function depthOf(p: Processing, scopeKey: number): number {
   let depth = 0;
-  for (let scope = scopeKey; scope >= 0; scope = p.state.elements.get(scope)?.flowScopeKey ?? -1) depth++;
+  for (let scope = scopeKey; scope >= 0; scope = p.state.elements.flowScopeOf(scope)) depth++;
   return depth;
 }
 

@@ -5,6 +5,7 @@
 import { type DecisionResult, evaluateDecision } from '../../../dmn/evaluate-decision.ts';
 import type { Scope } from '../../../feel/expression.ts';
 import type { Binding, CalledDecision } from '../../../model/executable.ts';
+import { NO_KEY } from '../../../protocol/key.ts';
 import { isProblem } from '../../../protocol/problem.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
@@ -50,7 +51,7 @@ function evaluatedOf(p: Processing, asked: Value<'DECISION'>, result: DecisionRe
   }
   return result.evaluated.map((one) => {
     const decision = byId.get(one.decisionId);
-    return { ...one, decisionKey: decision?.decisionKey ?? -1, decisionVersion: decision?.version ?? -1, tenantId: asked.tenantId };
+    return { ...one, decisionKey: decision?.decisionKey ?? NO_KEY, decisionVersion: decision?.version ?? -1, tenantId: asked.tenantId };
   });
 }
 

@@ -1,6 +1,7 @@
 /** Queues the start of a process instance: at its none start event, by an event, or by a message. BPMN 2.0.2 section 10.5.2. */
 import type { ExecutableElement, ExecutableProcess } from '../../../model/executable.ts';
 import { ID_LENGTH_MAX } from '../../../protocol/gen/bounds.ts';
+import { NO_KEY } from '../../../protocol/key.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import { processInstance } from '../../../protocol/values/process-instance.ts';
 import type { Processing } from '../../processing/processing.ts';
@@ -35,8 +36,8 @@ export function processValue(p: Processing, instance: NewInstance): Value<'PROCE
     version: instance.version,
     processDefinitionKey: instance.processDefinitionKey,
     processInstanceKey: instance.processInstanceKey,
-    parentProcessInstanceKey: instance.parentProcessInstanceKey ?? -1,
-    parentElementInstanceKey: instance.parentElementInstanceKey ?? -1,
+    parentProcessInstanceKey: instance.parentProcessInstanceKey ?? NO_KEY,
+    parentElementInstanceKey: instance.parentElementInstanceKey ?? NO_KEY,
     callRootKey: instance.parentProcessInstanceKey === undefined ? -1 : p.state.sizes.rootOf(instance.parentProcessInstanceKey),
     tenantId: instance.tenantId,
   });

@@ -4,12 +4,12 @@
  */
 import type { TaskListener, UserTask } from '../../../model/executable.ts';
 import type { EventIntent } from '../../../protocol/command-intents.ts';
-import { wireKey } from '../../../protocol/key.ts';
+import { NO_KEY, wireKey } from '../../../protocol/key.ts';
 import { isProblem } from '../../../protocol/problem.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import { createJob, planJob } from '../../jobs/jobs.ts';
-import { type ElementContext } from '../../processing/element-context.ts';
+import type { ElementContext } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { setDocument } from '../../processing/variables.ts';
 import type { UserTaskRow, UserTaskState } from '../../state/jobs.ts';
@@ -36,7 +36,7 @@ export function createUserTask(context: ElementContext, task: UserTask, plan: Us
     candidateUsersList: plan.candidateUsers ?? [],
     dueDate: plan.dueDate,
     followUpDate: plan.followUpDate,
-    formKey: plan.form?.value.formKey ?? -1,
+    formKey: plan.form?.value.formKey ?? NO_KEY,
     externalFormReference: plan.externalForm,
     customHeaders: task.headers,
     bpmnProcessId: instance.bpmnProcessId,

@@ -211,10 +211,10 @@ function nextStart(p: Processing, taker: MessageReceiver): Start | undefined {
   if (latest === undefined || p.state.messageStarts.isLocked(tenantId, bpmnProcessId, correlationKey)) return undefined;
   let first: Start | undefined;
   for (const subscriptionKey of p.state.messageStarts.ofProcess(latest.value.processDefinitionKey)) {
-    const value = p.state.messageStarts.get(subscriptionKey)?.value;
-    const messageKey = (value && oldestBuffered(p, taker, value.messageName)) ?? -1;
-    const message = p.state.messages.get(messageKey)?.value;
-    if (message !== undefined && (first === undefined || messageKey < first.messageKey)) first = { subscriptionKey, messageKey, message };
+    const messageKey = oldestBuffered(p, taker, p.state.messageStarts.table.known(subscriptionKey).value.messageName);
+    if (messageKey === undefined) continue;
+    const message = p.state.messages.table.known(messageKey).value;
+    if (first === undefined || messageKey < first.messageKey) first = { subscriptionKey, messageKey, message };
   }
   return first;
 }

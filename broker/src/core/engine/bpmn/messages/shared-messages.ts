@@ -39,7 +39,6 @@ export function shareMessage(p: Processing, asked: Subscription): readonly numbe
 
 function firstFrom(p: Processing, like: Subscription, from: bigint): { readonly key: number; readonly value: Subscription } | undefined {
   const { messageSubscriptions } = p.state;
-  const key = messageSubscriptions.firstFree(like.tenantId, like.messageName, like.correlationKey, like.bpmnProcessId, from) ?? -1;
-  const value = messageSubscriptions.get(key)?.value;
-  return value && { key, value };
+  const key = messageSubscriptions.firstFree(like.tenantId, like.messageName, like.correlationKey, like.bpmnProcessId, from);
+  return key === undefined ? undefined : { key, value: messageSubscriptions.table.known(key).value };
 }

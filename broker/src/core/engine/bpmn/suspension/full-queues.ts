@@ -26,8 +26,8 @@ export const fullQueueCommands: Processors<'FULL_QUEUE'> = {
     return undefined;
   },
   CLEAR(p, { value }) {
-    const key = p.state.fullQueues.keyOf(value) ?? -1;
-    if (p.state.fullQueues.table.get(key)?.value.processInstanceKey === value.processInstanceKey)
+    const key = p.state.fullQueues.keyOf(value);
+    if (key !== undefined && p.state.fullQueues.table.known(key).value.processInstanceKey === value.processInstanceKey)
       p.emitWhole('FULL_QUEUE', 'CLEARED', key, value);
     return undefined;
   },
@@ -48,7 +48,7 @@ export function refuseForFullQueue(
 ): Rejection | undefined {
   const { fullQueues } = p.state;
   if (fullQueues.table.size === 0) return undefined;
-  const full = fullQueues.table.get(fullQueues.keyOf({ kind, tenantId, name, correlationKey }) ?? -1)?.value;
+  const full = fullQueues.table.get(fullQueues.keyOf({ kind, tenantId, name, correlationKey }))?.value;
   if (full === undefined) return undefined;
   return rejection(
     'INVALID_STATE',

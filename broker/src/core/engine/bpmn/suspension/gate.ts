@@ -1,5 +1,5 @@
 /** Decides before each command whether a suspension lets it pass, defers it, or refuses it. */
-import { wireKey } from '../../../protocol/key.ts';
+import { NO_KEY, wireKey } from '../../../protocol/key.ts';
 import { type AnyRecord, type RecordOf, type Rejection, rejection } from '../../../protocol/record.ts';
 import { contextOf } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
@@ -23,7 +23,7 @@ export function gate(p: Processing, command: AnyRecord): Verdict {
     case 'PROCESS_INSTANCE_BATCH':
       return command.intent === 'ACTIVATE' ? deferStep(p, command, state.elements.get(command.value.batchElementInstanceKey)) : undefined;
     case 'CONDITIONAL_SUBSCRIPTION':
-      return deferStep(p, command, state.elements.get(state.conditionalSubscriptions.get(command.key)?.value.elementInstanceKey ?? -1));
+      return deferStep(p, command, state.elements.get(state.conditionalSubscriptions.get(command.key)?.value.elementInstanceKey));
     case 'TIMER':
       return command.intent === 'TRIGGER' ? deferTimer(p, command) : undefined;
     case 'USER_TASK':
@@ -32,7 +32,7 @@ export function gate(p: Processing, command: AnyRecord): Verdict {
     case 'AD_HOC_SUB_PROCESS_INSTRUCTION':
       return refuse(p, state.elements.get(command.value.adHocSubProcessInstanceKey)?.processInstanceKey, 'change an ad-hoc sub-process');
     case 'VARIABLE_DOCUMENT':
-      return refuseWhenFull(p, state.elements.get(command.value.scopeKey)?.processInstanceKey ?? -1);
+      return refuseWhenFull(p, state.elements.get(command.value.scopeKey)?.processInstanceKey ?? NO_KEY);
     case 'PROCESS_INSTANCE_MIGRATION':
       return migrateDeferred(p, command);
     default:

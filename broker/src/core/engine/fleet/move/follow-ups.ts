@@ -2,7 +2,7 @@
  * Commands that did not fit into a step wait in the log, and the state does not show them. An instance must not leave them
  * behind. CONTINUE is appended behind all that were left before it became due, and a later one makes it void.
  */
-import { counterOfKey } from '../../../protocol/key.ts';
+import { counterOfKey, NO_KEY } from '../../../protocol/key.ts';
 import type { AnyCommand } from '../../../protocol/record.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { State } from '../../state/state.ts';
@@ -18,8 +18,8 @@ export function postponeMoves(p: Processing, followUps: readonly AnyCommand[]): 
 
 function instanceOf(state: State, command: AnyCommand): number {
   const { key } = command;
-  if (command.valueType === 'JOB') return state.jobs.get(key)?.value.processInstanceKey ?? -1;
-  if (command.valueType === 'CONDITIONAL_SUBSCRIPTION') return state.conditionalSubscriptions.get(key)?.value.processInstanceKey ?? -1;
+  if (command.valueType === 'JOB') return state.jobs.get(key)?.value.processInstanceKey ?? NO_KEY;
+  if (command.valueType === 'CONDITIONAL_SUBSCRIPTION') return state.conditionalSubscriptions.get(key)?.value.processInstanceKey ?? NO_KEY;
   // A called instance may not have begun yet.
   if (command.valueType === 'PROCESS_INSTANCE' && command.value.parentProcessInstanceKey >= 0)
     return command.value.parentProcessInstanceKey;
@@ -30,7 +30,7 @@ function instanceOf(state: State, command: AnyCommand): number {
 export function rootOf({ sizes, elements }: State, instanceKey: number): number {
   // Calls from before the first feature level have not noted their root.
   for (let root = sizes.rootOf(instanceKey); ;) {
-    const caller = elements.get(root)?.parentProcessInstanceKey ?? -1;
+    const caller = elements.get(root)?.parentProcessInstanceKey ?? NO_KEY;
     if (caller < 0) return root;
     root = caller;
   }

@@ -27,7 +27,7 @@ export const keyLookupCommands: Processors<'KEY_LOOKUP'> = {
 function locate({ state, config: { partition } }: Processing, asked: readonly bigint[]): Pick<Value<'KEY_LOOKUP'>, 'keys' | 'place'> {
   const { moves } = state;
   // A request may mix keys from before and after a move.
-  const roots = new Set(asked.map((key) => moves.rootOfFormer(key) ?? -1));
+  const roots = new Set(asked.flatMap((key) => moves.rootOfFormer(key) ?? []));
   const pairs = [...roots].sort((one, other) => one - other).flatMap((root) => moves.formerKeys.get(root)?.pairs ?? []);
   const here = new Map(pairs.map(({ key, otherKey }) => [otherKey, wireKey(partition, key)]));
   const keys = asked.map((key) => here.get(key) ?? key);

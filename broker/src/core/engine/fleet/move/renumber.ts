@@ -1,7 +1,7 @@
 /** Gives the rows of an instance keys of the partition that it has come to. */
 import type { Field } from '../../../protocol/field.ts';
 import { withFormOf, withLinksOf } from '../../../protocol/header-keys.ts';
-import { clustersAway, partitionNumber, wireKey } from '../../../protocol/key.ts';
+import { clustersAway, NO_KEY, partitionNumber, wireKey } from '../../../protocol/key.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../../protocol/value-types.ts';
 import { type InstanceRows, instanceRows } from '../../../protocol/values/instance-rows.ts';
 import { JOB_ID_HEADER } from '../../../protocol/values/job.ts';
@@ -18,7 +18,7 @@ export function renumber(rows: InstanceRows, nextKey: () => number): { readonly 
     return key;
   });
   const newKeys = new Map([...used].sort((one, other) => one - other).map((key) => [key, nextKey()]));
-  const newKeyOf: KeyMap = (key) => newKeys.get(key) ?? -1;
+  const newKeyOf: KeyMap = (key) => newKeys.get(key) ?? NO_KEY;
   return { rows: mapRows(rows, newKeyOf), newKeyOf };
 }
 

@@ -2,7 +2,7 @@
  * A leader gives a job back that has reached no worker, and does not repeat that. If the instance is frozen or has left by
  * then, its move carries the return. Otherwise the job would wait for the end of its lease.
  */
-import { counterOfKey } from '../../../protocol/key.ts';
+import { counterOfKey, NO_KEY } from '../../../protocol/key.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { Move } from '../../state/moves.ts';
@@ -34,7 +34,7 @@ export function repeatReturns(p: Processing, clusterId: number): void {
 export function returnsForTarget({ returnedJobs, keys, otherKey }: Move): Move['returnedJobs'] {
   if (otherKey < 0n || returnedJobs.length === 0) return [];
   const counters = new Map(keys.map((pair) => [pair.key, counterOfKey(pair.otherKey)]));
-  return returnedJobs.map(({ key, deadline }) => ({ key: counters.get(key) ?? -1, deadline }));
+  return returnedJobs.map(({ key, deadline }) => ({ key: counters.get(key) ?? NO_KEY, deadline }));
 }
 
 export function returnJobs(p: Processing, { returnedJobs }: Move): void {

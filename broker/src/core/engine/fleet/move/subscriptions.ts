@@ -3,7 +3,7 @@
  * them, so the partition of the message keeps it, and makes it again to the target.
  */
 import { entryOf } from '../../../protocol/fleet-list.ts';
-import { clustersAway, counterOfKey, PARTITIONS_PER_CLUSTER, wireKey } from '../../../protocol/key.ts';
+import { clustersAway, counterOfKey, NO_KEY, PARTITIONS_PER_CLUSTER, wireKey } from '../../../protocol/key.ts';
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
@@ -36,7 +36,7 @@ export function adoptSubscriptions(p: Processing, source: number, before: Instan
     if (clusterId === ownId) return { subscriptionPartitionId: partitionOf(p, correlationKey), originalKey: -1, clusterId: -1, pairing: 0 };
     const partitionId = partitionOfMessage(correlationKey, (list && entryOf(list, clusterId)?.routedCount) || 1);
     const subscriptionPartitionId = partitionIn(clusterId - ownId, partitionId);
-    return { subscriptionPartitionId, originalKey: originals.get(groupOf(entry)) ?? -1, clusterId, pairing: pairingWith(p, clusterId) };
+    return { subscriptionPartitionId, originalKey: originals.get(groupOf(entry)) ?? NO_KEY, clusterId, pairing: pairingWith(p, clusterId) };
   };
   return subscriptions.map((entry, index) => {
     const { key, value } = before.subscriptions[index] as Entry;
@@ -112,9 +112,9 @@ function openMissingCopies(p: Processing, { subscriptions }: InstanceRows): void
 export function readdress(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): boolean {
   const { formerKey: subscriptionKey, formerElementKey: elementInstanceKey, messageName } = request;
   if (subscriptionKey < 0n) return false;
-  const key = p.state.messageSubscriptions.keyOf({ subscriptionKey, elementInstanceKey, messageName }) ?? -1;
-  const row = p.state.messageSubscriptions.get(key);
-  if (row === undefined) return false;
+  const key = p.state.messageSubscriptions.keyOf({ subscriptionKey, elementInstanceKey, messageName });
+  if (key === undefined) return false;
+  const row = p.state.messageSubscriptions.table.known(key);
   // After a change of the routing, a row without an offer, or with a held one, may be on its way to another partition.
   const awaitsAnswer = row.state === 'CORRELATING' && !isPairingOver(p, row.value.subscriptionKey, row.value.pairing);
   if (!awaitsAnswer && !decides(p, request.correlationKey)) return false;

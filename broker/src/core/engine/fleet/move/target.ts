@@ -43,7 +43,7 @@ function recall(p: Processing, { moveKey, keys }: Move): Move {
   const { moves } = p.state;
   const asked = new Set(keys.map(({ key }) => wireKey(partitionOfKey(moveKey), key)));
   const [root = -1n] = asked;
-  const pairs = moves.formerKeys.get(moves.rootOfFormer(root) ?? -1)?.pairs;
+  const pairs = moves.formerKeys.get(moves.rootOfFormer(root))?.pairs;
   if (pairs !== undefined) return instanceMove.codec.complete({ keys: pairs.filter(({ otherKey }) => asked.has(otherKey)) });
   return instanceMove.codec.complete(obstacle('CANCELED', 'its cluster was restored during the move, and the target does not have it'));
 }

@@ -24,7 +24,7 @@ export function assignBuckets(p: Processing, limit: Limit | undefined, jobKeys: 
   if (jobKeys.length === 0) return;
   const buckets = jobKeys.map((key, index) => {
     p.state.jobs.requireFrom(jobKeys, index);
-    return limit === undefined ? '' : bucketName(limit, keyOf(p, limit, p.state.jobs.get(key)?.value.elementInstanceKey ?? -1));
+    return limit === undefined ? '' : bucketName(limit, keyOf(p, limit, p.state.jobs.known(key).value.elementInstanceKey));
   });
   p.emitWhole('JOB_LIMIT_KEY', 'ASSIGNED', -1, { jobKeys, buckets });
 }

@@ -1,5 +1,6 @@
 /** Decides which waiting jobs a worker gets: tenants in turn, and under a limit the keys in turn, as far as there are permits. */
 import type { Processing } from '../../processing/processing.ts';
+import { existing } from '../../state/existing.ts';
 import { type Bucket, missingPermits, usablePermits } from '../../state/job-buckets.ts';
 import { laneName, UNLIMITED } from '../../state/job-lanes.ts';
 import type { Limit } from '../../state/job-limits.ts';
@@ -142,5 +143,5 @@ function keysOf(p: Processing, lanes: readonly LaneRow[]): number[] {
   const wanted = [...counts].map(([lane, max]) => ({ name: laneName(lane, lane.bucket, lane.queue), priority: lane.priority, max }));
   const found = p.state.jobs.queue.firstOfLanes(wanted);
   const keys = new Map([...counts.keys()].map((lane, index) => [lane, found[index]?.reverse()]));
-  return lanes.map((lane) => keys.get(lane)?.pop() ?? -1);
+  return lanes.map((lane) => existing(keys.get(lane)?.pop(), 'a waiting job of the type', lane.type));
 }

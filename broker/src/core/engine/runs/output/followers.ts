@@ -49,7 +49,7 @@ export function tellFollowers(p: Processing): void {
 function instancesOf({ state }: Processing, record: AnyRecord): readonly number[] {
   if (record.valueType === 'PLAIN_RUN') return [record.value.job.processInstanceKey];
   if (record.valueType === 'INSTANCE_MOVE') return record.value.instanceKeys;
-  if (record.valueType === 'JOB_BATCH') return record.value.jobKeys.map((key) => state.jobs.get(key)?.value.processInstanceKey ?? -1);
+  if (record.valueType === 'JOB_BATCH') return record.value.jobKeys.flatMap((key) => state.jobs.get(key)?.value.processInstanceKey ?? []);
   return 'processInstanceKey' in record.value && typeof record.value.processInstanceKey === 'number'
     ? [record.value.processInstanceKey]
     : [];

@@ -1,10 +1,10 @@
 /** Appliers of FAILED_RUN. */
 import { documentOfVariables } from '../../../protocol/document.ts';
+import { NO_KEY } from '../../../protocol/key.ts';
 import type { failedRun } from '../../../protocol/values/failed-run.ts';
 import { EDITION } from '../../../protocol/values/job-options.ts';
 import { isOutdatedBy } from '../../../protocol/values/run.ts';
 import { packOutcomes } from '../fan-out-outcomes.ts';
-import type { Entry } from '../journals.ts';
 import { taskOfRun } from '../run-state.ts';
 import type { State } from '../state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
@@ -14,7 +14,7 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
     const { elements, variables, journals } = state;
     elements.require(key);
     const taskKey = taskOfRun(elements, key);
-    const jobKey = elements.get(taskKey)?.jobKey ?? -1;
+    const jobKey = elements.get(taskKey)?.jobKey ?? NO_KEY;
     const messageKeys = journals
       .mailboxOf(key)
       .keys()
@@ -57,7 +57,7 @@ export const supersedeFailedRun: Appliers<'RUN'>['SUPERSEDED'] = ({ failedRuns }
 };
 
 function keptEntryOf({ journals }: State, entryKey: number): (typeof failedRun.codec.initial.entries)[number] {
-  const entry = journals.entries.get(entryKey)?.value as Entry;
+  const entry = journals.entries.known(entryKey).value;
   const { kind, name, occurrence, isFailed, failureType, failureMessage, failureCode, target, correlationKey } = entry;
   const { form, order, startTime, endTime, openedAfter } = entry;
   const value = form !== 'FAN_OUT' ? entry.value : ((order > 0 ? packOutcomes(journals, entry) : undefined) ?? '');

@@ -61,7 +61,5 @@ function attempted(state: State, record: Record): void {
 }
 
 function departure(state: State, { key }: Record): DepartureRow {
-  const row = state.moves.departures.get(key);
-  if (row === undefined) throw new Error(`Expected move ${key} to exist, but it does not`);
-  return row;
+  return state.moves.departures.known(key);
 }

@@ -1,7 +1,8 @@
 /** Appliers of the entries of journals. */
 
+import { NO_KEY } from '../../../protocol/key.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
-import type { Entry, EntryRow } from '../journals.ts';
+import type { Entry } from '../journals.ts';
 import { entrySettled, entryWithdrawn } from '../output-parts.ts';
 import type { State } from '../state.ts';
 import type { Appliers } from './applier.ts';
@@ -41,18 +42,18 @@ function forgetLostLeases({ jobs }: State, { jobKey, name, order }: Entry): void
 function forgetEarlierFailure({ journals }: State, { jobKey, kind, name, occurrence, order }: Entry): void {
   const journal = journals.of(jobKey);
   const key = journal.edition > 0 && order > 0 ? journal.keyOf({ kind, name, occurrence: occurrence - 1 }) : undefined;
-  const earlier = journals.entries.get(key ?? -1)?.value;
+  const earlier = journals.entries.get(key)?.value;
   if (key !== undefined && earlier?.isFailed) journals.entries.put(key, { value: { ...earlier, failureMessage: '' } });
 }
 
 /** Applies RUN INHERITED. The messages keep their keys, and so their order. */
 export function inheritMailbox({ elements, jobs, journals }: State, { key: processInstanceKey, value: run }: RecordOf<'RUN'>): void {
   elements.require(run.processInstanceKey);
-  const owner = { processInstanceKey, jobKey: run.jobKey, elementInstanceKey: jobs.get(run.jobKey)?.value.elementInstanceKey ?? -1 };
+  const owner = { processInstanceKey, jobKey: run.jobKey, elementInstanceKey: jobs.get(run.jobKey)?.value.elementInstanceKey ?? NO_KEY };
   const messages = journals
     .mailboxOf(run.processInstanceKey)
     .keys()
-    .map((key) => [key, journals.entries.get(key) as EntryRow] as const);
+    .map((key) => [key, journals.entries.known(key)] as const);
   journals.removeMailbox(run.processInstanceKey);
   for (const [key, { value }] of messages) journals.entries.put(key, { value: { ...value, ...owner } });
 }

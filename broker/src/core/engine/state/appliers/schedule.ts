@@ -4,8 +4,7 @@ import { type Appliers, noStateChange } from './applier.ts';
 export const scheduleEvents: Appliers<'SCHEDULE'> = {
   CHANGED: ({ schedules }, { key, value }) => schedules.table.put(key, { value }),
   ADVANCED({ schedules }, { key, value: { progress } }) {
-    const row = schedules.table.get(key);
-    if (row === undefined) throw new Error(`Expected schedule ${key} to exist, but it does not`);
+    const row = schedules.table.known(key);
     schedules.table.put(key, { value: { ...row.value, progress } });
   },
   REMOVED: ({ schedules }, { key }) => schedules.table.delete(key),
