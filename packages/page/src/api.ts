@@ -1,7 +1,7 @@
 /** Sends queries and commands to the broker that served the page. */
 
 import { decodeStoredXml } from '../../../broker/src/core/model/xml/xml-encoding.ts';
-import { withoutCommand } from '../../../broker/src/core/protocol/legacy-texts.ts';
+import { withoutCommand } from '../../../broker/src/core/protocol/rejection-prefix.ts';
 import type { MemberBuild } from '../../../broker/src/shell/cluster/upgrade/feature-level.ts';
 import type { CollectionName, Item } from '../../../broker/src/shell/downstream/read-model/collections.ts';
 import type { Filter, Freshness, Page, Search, Statistics } from '../../../broker/src/shell/downstream/read-model/queries.ts';

@@ -4,9 +4,8 @@
  */
 import type { Reason } from './reasons.ts';
 import type { AnyRecord } from './record.ts';
+import { withoutCommand } from './rejection-prefix.ts';
 
-/** What a gateway puts before the text of a rejection. */
-const REJECTED = /^Command '\w+' rejected with code '\w+': /;
 const MOVE_REMARK = ' (its process instance may have moved)';
 
 /** Texts quote what users have sent, so each pattern is anchored. A group is the number of the reason. */
@@ -86,9 +85,4 @@ export function saysWaitsForSignal(errorMessage: string): boolean {
 
 export function saysLostLease(errorMessage: string): boolean {
   return errorMessage.startsWith(LOST_ITS_LEASE);
-}
-
-/** Returns a refusal without the name of its command and its code, which tell people nothing. */
-export function withoutCommand(problem: string): string {
-  return problem.replace(REJECTED, '');
 }

@@ -1,6 +1,6 @@
 /** Shows how far actions with many instances are. */
 import type { JSX } from 'preact';
-import { withoutCommand } from '../../../../broker/src/core/protocol/legacy-texts.ts';
+import { withoutCommand } from '../../../../broker/src/core/protocol/rejection-prefix.ts';
 import { link } from '../address.ts';
 import { command, type Item, statistics } from '../api.ts';
 import { type Batch, forget, ITEMS_PER_S, refusalsIn, shownBatches, shownKey } from '../batches.ts';

@@ -4,6 +4,7 @@ import { reasonOfRecord } from '../../../../core/protocol/legacy-texts.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import type { Reason } from '../../../../core/protocol/reasons.ts';
 import type { AnyRecord, RejectionType } from '../../../../core/protocol/record.ts';
+import { withCommand } from '../../../../core/protocol/rejection-prefix.ts';
 import { type Status, status } from '../../../../core/protocol/status.ts';
 import type { Answer } from '../../../partition/replica/partition.ts';
 
@@ -50,7 +51,7 @@ const codes: Readonly<Record<RejectionType, Status>> = {
  * parse it.
  */
 export function rejected(intent: string, type: RejectionType, text: string, reason?: Reason): Refusal {
-  return refuse(codes[type], `Command '${intent}' rejected with code '${type}': ${text}`, reason);
+  return refuse(codes[type], withCommand(intent, type, text), reason);
 }
 
 /**
