@@ -209,7 +209,10 @@ export const processInstanceMigration = valueType({
     processInstanceKey: key(),
     targetProcessDefinitionKey: definitionKey(),
     mappingInstructions: list(shape({ sourceElementId: text(), targetElementId: text() })),
-    /** Ours, as the next: reject an instance that would wait forever at a parallel join. */
+    /**
+     * Reject an instance that would wait forever at a parallel join. With this check, a flow that waits at a join needs no mapping,
+     * because it is inferred. Zeebe has neither this field nor the next.
+     */
     checkJoins: since(6, flag()),
     /** Reject an instance that would lose a compensation. */
     checkCompensation: since(6, flag()),

@@ -33,7 +33,7 @@ export function planMigration(
   root: ElementContext,
   definition: ProcessRow,
   instructions: Value<'PROCESS_INSTANCE_MIGRATION'>['mappingInstructions'],
-  infersFlows: boolean,
+  { infersFlows }: Pick<MigrationPlan, 'infersFlows'>,
 ): MigrationPlan | Rejection {
   const source = root.p.models.process(root.instance.processDefinitionKey);
   const target = root.p.models.process(definition.value.processDefinitionKey);
