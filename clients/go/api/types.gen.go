@@ -2642,7 +2642,7 @@ type JobProgress struct {
 	Message string
 }
 
-// LogLine is a line of a job's log. Its time is that at which the broker gets it.
+// LogLine is a line of a job's log.
 type LogLine struct {
 	_ extensible
 
@@ -2651,6 +2651,10 @@ type LogLine struct {
 
 	// Text for people. Cut after 1,000 characters.
 	Message string
+
+	// How long before this call the line was written. The broker subtracts it from its own time, so the
+	// clocks need not agree. Default: 0.
+	Age *time.Duration
 }
 
 // ReportProgressRequest: what a handler has said since the last call.
@@ -3481,7 +3485,8 @@ type SendToRunRequest struct {
 	// An object. Default (empty): {}.
 	Data any
 
-	// Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
+	// Makes the call safe to repeat. A repeat with another name or other data is refused. Default: a
+	// random id for a call, and for each item of a batch.
 	RequestID string
 
 	// Unless a run with the id of Ref is open, the same command starts this one. Its type, id and tenant
@@ -4396,7 +4401,7 @@ type JobLogInfo struct {
 	// Text for people.
 	Message string
 
-	// When the broker got it.
+	// When the handler wrote it, by the clock of the broker.
 	Time time.Time
 
 	// Its process instance or run.
@@ -6353,8 +6358,8 @@ type WatchRunsRequest struct {
 	// Default (empty): it begins with the runs that have not ended.
 	After string
 
-	// true: runs that leave the states of the filter, or are deleted, come with Removed. Default: they
-	// do not come.
+	// true: runs that leave the states of the filter, are deleted, expire or get a new key come with
+	// Removed. false, or absent on the wire: they do not come. Default: true.
 	WithRemovals *bool
 }
 

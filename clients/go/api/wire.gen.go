@@ -1101,6 +1101,9 @@ func (m LogLine) toWire(c converter) *millracepb.LogLine {
 	w := &millracepb.LogLine{}
 	w.Level = logLevelNames.toWire(c, m.Level)
 	w.Message = m.Message
+	if m.Age != nil {
+		w.AgeMs = Ptr(milliseconds[int64](c, *m.Age))
+	}
 	return w
 }
 
@@ -2135,9 +2138,7 @@ func (m WatchRunsRequest) toWire(c converter) *millracepb.WatchRunsRequest {
 	w := &millracepb.WatchRunsRequest{}
 	w.Filter = m.Filter.toWire(c)
 	w.After = m.After
-	if m.WithRemovals != nil {
-		w.WithRemovals = Ptr(*m.WithRemovals)
-	}
+	w.WithRemovals = Ptr(valueOr(m.WithRemovals, true))
 	return w
 }
 

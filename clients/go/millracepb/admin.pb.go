@@ -745,7 +745,7 @@ type Broker struct {
 	Replicas []*PartitionReplica `protobuf:"bytes,6,rep,name=replicas,proto3" json:"replicas,omitempty"`
 	// Its exporters; empty when it does not answer.
 	Exporters []*ExporterHealth `protobuf:"bytes,7,rep,name=exporters,proto3" json:"exporters,omitempty"`
-	// What is wrong with its clock or time zone, with the cure; empty when nothing is.
+	// What is wrong with its clock or time zone, with the remedy; empty when nothing is.
 	ClockProblem string `protobuf:"bytes,8,opt,name=clock_problem,json=clockProblem,proto3" json:"clock_problem,omitempty"`
 	// Its zone; empty when it has none.
 	Zone string `protobuf:"bytes,9,opt,name=zone,proto3" json:"zone,omitempty"`

@@ -486,7 +486,7 @@ type ClusterReport struct {
 	Backlog int64 `protobuf:"varint,11,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	// What must end before it can be removed.
 	Left *ClusterRemainder `protobuf:"bytes,12,opt,name=left,proto3" json:"left,omitempty"`
-	// Why it cannot work with other clusters, each with the cure.
+	// Why it cannot work with other clusters, each with the remedy.
 	Problems []*ClusterProblem `protobuf:"bytes,13,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The era for which all its partitions hold no ids that another cluster owns. 0: there is none.
 	SettledEra int32 `protobuf:"varint,14,opt,name=settled_era,json=settledEra,proto3" json:"settled_era,omitempty"`
@@ -810,7 +810,7 @@ type ClusterProblem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The cluster.
 	ClusterId int32 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	// Cause and cure.
+	// Cause and remedy.
 	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	// The typed reason, such as PAUSED. Absent for most problems.
 	Reason        *string `protobuf:"bytes,3,opt,name=reason,proto3,oneof" json:"reason,omitempty"`

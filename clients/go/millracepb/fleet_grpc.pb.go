@@ -40,7 +40,7 @@ const (
 // changes but ForceHome need that cluster. A change that is repeated has no further effect.
 //
 // Errors of all changes: INVALID_ARGUMENT for a bad address, id or weight; NOT_FOUND when the list has no such
-// cluster; FAILED_PRECONDITION when the change is not possible, with the reason and the cure; UNAVAILABLE when a
+// cluster; FAILED_PRECONDITION when the change is not possible, with the reason and the remedy; UNAVAILABLE when a
 // cluster that it needs does not answer.
 type FleetClient interface {
 	// Returns the newest list, and a report of each cluster that answers within a second.
@@ -174,7 +174,7 @@ func (c *fleetClient) ForceHome(ctx context.Context, in *ForceHomeRequest, opts 
 // changes but ForceHome need that cluster. A change that is repeated has no further effect.
 //
 // Errors of all changes: INVALID_ARGUMENT for a bad address, id or weight; NOT_FOUND when the list has no such
-// cluster; FAILED_PRECONDITION when the change is not possible, with the reason and the cure; UNAVAILABLE when a
+// cluster; FAILED_PRECONDITION when the change is not possible, with the reason and the remedy; UNAVAILABLE when a
 // cluster that it needs does not answer.
 type FleetServer interface {
 	// Returns the newest list, and a report of each cluster that answers within a second.

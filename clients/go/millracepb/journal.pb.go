@@ -412,7 +412,7 @@ type JournalState struct {
 	// The open entries; in a journal of format 0, only the calls.
 	Open *OpenEntries `protobuf:"bytes,3,opt,name=open,proto3,oneof" json:"open,omitempty"`
 	// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
-	// undoes the steps with `has_undo`.
+	// undoes the entries with `has_undo`.
 	Undoing *bool `protobuf:"varint,4,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
 	// The format of the journal: 2027 or 0. Absent if it has no entry.
 	Edition       *uint32 `protobuf:"varint,5,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
@@ -545,9 +545,10 @@ type JournalEntry struct {
 	Value string `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
 	// Why it has failed. Absent if it has not. A wait fails only with `JournalFull` or `Lost`.
 	Failure *EntryFailure `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
-	// true: a step that was written with `has_undo`.
+	// true: a step or call that was written with `has_undo` and has succeeded, or such a fan-out with a child that has.
 	HasUndo *bool `protobuf:"varint,6,opt,name=has_undo,json=hasUndo,proto3,oneof" json:"has_undo,omitempty"`
-	// Of a CallAllEntry, whose value is empty: where its outcomes are.
+	// Of a CallAllEntry, whose value is empty: where its outcomes are. With a `failure`, the fan-out was stopped by a race
+	// or by the end of its run. Its outcomes are then only for the undo, and the handler does not get the entry.
 	FanOut        *FanOut `protobuf:"bytes,7,opt,name=fan_out,json=fanOut,proto3,oneof" json:"fan_out,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -787,7 +788,8 @@ type NewEntry struct {
 	// It announces or ends the undoing of steps.
 	Undo *UndoEntry `protobuf:"bytes,10,opt,name=undo,proto3,oneof" json:"undo,omitempty"`
 	// The format that the worker writes, 2027. That of the first entry stays with the journal. The following
-	// fields have no effect in a journal of format 0. Default: 0.
+	// fields have no effect in a journal of format 0. Default: 0. A call with `has_undo` must say 2028, which counts as
+	// 2027, so that a broker which would ignore `has_undo` refuses the entry.
 	Edition *uint32 `protobuf:"varint,11,opt,name=edition,proto3,oneof" json:"edition,omitempty"`
 	// Default: it is in no race.
 	Race *Race `protobuf:"bytes,12,opt,name=race,proto3,oneof" json:"race,omitempty"`
@@ -1283,7 +1285,12 @@ type CallEntry struct {
 	// Of a job: as in JobOptions, ms.
 	KeepFailedMs *int64 `protobuf:"varint,15,opt,name=keep_failed_ms,json=keepFailedMs,proto3,oneof" json:"keep_failed_ms,omitempty"`
 	// Of a job: after so long it is canceled, and the entry fails with the type `TimeoutError`, ms.
-	TimeoutMs     *int64 `protobuf:"varint,16,opt,name=timeout_ms,json=timeoutMs,proto3,oneof" json:"timeout_ms,omitempty"`
+	TimeoutMs *int64 `protobuf:"varint,16,opt,name=timeout_ms,json=timeoutMs,proto3,oneof" json:"timeout_ms,omitempty"`
+	// true: the handler can undo each child that completes. Only for a run. It needs no UndoEntry before it.
+	HasUndo *bool `protobuf:"varint,17,opt,name=has_undo,json=hasUndo,proto3,oneof" json:"has_undo,omitempty"`
+	// true: the handler has not chosen `fail_when_exhausted`, so the definition of a worker may choose
+	// otherwise.
+	EndIsDefault  *bool `protobuf:"varint,18,opt,name=end_is_default,json=endIsDefault,proto3,oneof" json:"end_is_default,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1439,6 +1446,20 @@ func (x *CallEntry) GetTimeoutMs() int64 {
 		return *x.TimeoutMs
 	}
 	return 0
+}
+
+func (x *CallEntry) GetHasUndo() bool {
+	if x != nil && x.HasUndo != nil {
+		return *x.HasUndo
+	}
+	return false
+}
+
+func (x *CallEntry) GetEndIsDefault() bool {
+	if x != nil && x.EndIsDefault != nil {
+		return *x.EndIsDefault
+	}
+	return false
 }
 
 type isCallEntry_Target interface {
@@ -1993,7 +2014,7 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x0fcorrelation_key\x18\x02 \x01(\tR\x0ecorrelationKey\x12\"\n" +
 	"\n" +
 	"timeout_ms\x18\x03 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01B\r\n" +
-	"\v_timeout_ms\"\xe7\x05\n" +
+	"\v_timeout_ms\"\xd2\x06\n" +
 	"\tCallEntry\x12\x1b\n" +
 	"\bjob_type\x18\x01 \x01(\tH\x00R\ajobType\x12\x1f\n" +
 	"\n" +
@@ -2013,7 +2034,10 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x11keep_completed_ms\x18\x0e \x01(\x03H\aR\x0fkeepCompletedMs\x88\x01\x01\x12)\n" +
 	"\x0ekeep_failed_ms\x18\x0f \x01(\x03H\bR\fkeepFailedMs\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"timeout_ms\x18\x10 \x01(\x03H\tR\ttimeoutMs\x88\x01\x01B\b\n" +
+	"timeout_ms\x18\x10 \x01(\x03H\tR\ttimeoutMs\x88\x01\x01\x12\x1e\n" +
+	"\bhas_undo\x18\x11 \x01(\bH\n" +
+	"R\ahasUndo\x88\x01\x01\x12)\n" +
+	"\x0eend_is_default\x18\x12 \x01(\bH\vR\fendIsDefault\x88\x01\x01B\b\n" +
 	"\x06targetB\x16\n" +
 	"\x14_fail_when_exhaustedB\x11\n" +
 	"\x0f_newer_job_typeB\b\n" +
@@ -2023,7 +2047,9 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x05_tagsB\x14\n" +
 	"\x12_keep_completed_msB\x11\n" +
 	"\x0f_keep_failed_msB\r\n" +
-	"\v_timeout_ms\"\"\n" +
+	"\v_timeout_msB\v\n" +
+	"\t_has_undoB\x11\n" +
+	"\x0f_end_is_default\"\"\n" +
 	"\bCallTags\x12\x16\n" +
 	"\x06values\x18\x01 \x03(\tR\x06values\"W\n" +
 	"\fReceiveEntry\x12\x14\n" +

@@ -342,7 +342,7 @@ type UnmovableInstance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Key of the root instance.
 	ProcessInstanceKey int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
-	// The cause and the cure.
+	// The cause and the remedy.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -275,13 +275,16 @@ func (x *JobProgress) GetMessage() string {
 	return ""
 }
 
-// A line of a job's log. Its time is that at which the broker gets it.
+// A line of a job's log.
 type LogLine struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How serious it is.
 	Level LogLevel `protobuf:"varint,1,opt,name=level,proto3,enum=millrace.v1.LogLevel" json:"level,omitempty"`
 	// Text for people. Cut after 1,000 characters.
-	Message       string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// How long before this call the line was written, ms. The broker subtracts it from its own time, so the
+	// clocks need not agree. Default: 0.
+	AgeMs         *int64 `protobuf:"varint,3,opt,name=age_ms,json=ageMs,proto3,oneof" json:"age_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -328,6 +331,13 @@ func (x *LogLine) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *LogLine) GetAgeMs() int64 {
+	if x != nil && x.AgeMs != nil {
+		return *x.AgeMs
+	}
+	return 0
 }
 
 // What a handler has emitted since the last call. A worker sends the next call when this one is answered.
@@ -532,10 +542,12 @@ const file_millrace_v1_progress_proto_rawDesc = "" +
 	"\vJobProgress\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\x03R\x04done\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"P\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"w\n" +
 	"\aLogLine\x12+\n" +
 	"\x05level\x18\x01 \x01(\x0e2\x15.millrace.v1.LogLevelR\x05level\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"\x9b\x01\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1a\n" +
+	"\x06age_ms\x18\x03 \x01(\x03H\x00R\x05ageMs\x88\x01\x01B\t\n" +
+	"\a_age_ms\"\x9b\x01\n" +
 	"\x11EmitOutputRequest\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
 	"\vlease_token\x18\x02 \x01(\tR\n" +
@@ -607,6 +619,7 @@ func file_millrace_v1_progress_proto_init() {
 		return
 	}
 	file_millrace_v1_progress_proto_msgTypes[0].OneofWrappers = []any{}
+	file_millrace_v1_progress_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

@@ -1937,7 +1937,8 @@ type SendToRunRequest struct {
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// JSON text of an object. Default (empty): `{}`.
 	Data string `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
-	// Makes the call safe to repeat. Default (empty): it is not.
+	// Makes the call safe to repeat. A repeat with another name or other data is refused. Default (empty):
+	// the call is not safe to repeat.
 	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
 	// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
@@ -2404,7 +2405,8 @@ type WatchRunsRequest struct {
 	// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
 	// Default (empty): it begins with the runs that have not ended.
 	After string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
-	// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they do not come.
+	// true: runs that leave the states of the filter, are deleted, expire or get a new key come with
+	// `removed`. false, or absent on the wire: they do not come.
 	WithRemovals  *bool `protobuf:"varint,3,opt,name=with_removals,json=withRemovals,proto3,oneof" json:"with_removals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -2758,7 +2758,7 @@ type JobLogInfo struct {
 	Level LogLevel `protobuf:"varint,3,opt,name=level,proto3,enum=millrace.v1.LogLevel" json:"level,omitempty"`
 	// Text for people.
 	Message string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
-	// When the broker got it.
+	// When the handler wrote it, by the clock of the broker.
 	TimeMs int64 `protobuf:"varint,5,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// Its process instance or run.
 	ProcessInstanceKey int64 `protobuf:"varint,6,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`

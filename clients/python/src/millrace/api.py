@@ -1781,12 +1781,16 @@ class JobProgress:
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class LogLine:
-    """A line of a job's log. Its time is that at which the broker gets it."""
+    """A line of a job's log."""
 
     level: LogLevel | None = None
     """How serious it is."""
     message: str | None = None
     """Text for people. Cut after 1,000 characters."""
+    age: Duration | None = None
+    """How long before this call the line was written. The broker subtracts it from its own time, so the
+    clocks need not agree. Default: 0.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2774,7 +2778,7 @@ class JobLogInfo:
     message: str
     """Text for people."""
     time: datetime
-    """When the broker got it."""
+    """When the handler wrote it, by the clock of the broker."""
     process_instance_key: int
     """Its process instance or run."""
 
@@ -5377,7 +5381,8 @@ class Api:
             ref: Required.
             name: 1 to 100 characters. Required, but empty beside `name_under_edition`.
             data: An object. Default (empty): `{}`.
-            request_id: Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
+            request_id: Makes the call safe to repeat. A repeat with another name or other data is refused. Default: a
+                random id for a call, and for each item of a batch.
             or_enqueue: Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
                 are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
             name_under_edition: The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a
@@ -7118,6 +7123,7 @@ _LOG_LINE = Shape(
     LogLine,
     Field("level", "level", _LOG_LEVEL, "plain"),
     Field("message", "message", "scalar", "plain"),
+    Field("age", "age_ms", "duration", "optional"),
 )
 _EMITTED_OUTPUT = Shape(
     EmittedOutput,
@@ -9367,7 +9373,7 @@ _CALL_WATCH_RUNS: Call[WatchRunsResponse] = Call(
     (
         Field("filter", "filter", _RUN_FILTER, "implied"),
         Field("after", "after", "scalar", "plain"),
-        Field("with_removals", "with_removals", "scalar", "optional"),
+        Field("with_removals", "with_removals", "scalar", "optional", True),
     ),
     _WATCH_RUNS_RESPONSE,
 )

@@ -1423,7 +1423,8 @@ class SyncApi:
             ref: Required.
             name: 1 to 100 characters. Required, but empty beside `name_under_edition`.
             data: An object. Default (empty): `{}`.
-            request_id: Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
+            request_id: Makes the call safe to repeat. A repeat with another name or other data is refused. Default: a
+                random id for a call, and for each item of a batch.
             or_enqueue: Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
                 are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
             name_under_edition: The same as `name`, and in its place. Gateways up to 4080aca02 let only such a message reach a

@@ -2752,6 +2752,7 @@ impl IntoWire<contract::millrace::v1::LogLine> for LogLine {
         Ok(contract::millrace::v1::LogLine {
             level: self.level.into_wire()?,
             message: self.message,
+            age_ms: self.age.into_wire()?,
             ..Default::default()
         })
     }
@@ -5954,7 +5955,7 @@ impl IntoWire<contract::millrace::v1::WatchRunsRequest> for WatchRunsRequest {
         Ok(contract::millrace::v1::WatchRunsRequest {
             filter: self.filter.into_wire()?,
             after: self.after,
-            with_removals: self.with_removals,
+            with_removals: self.with_removals.or(Some(true)),
             ..Default::default()
         })
     }

@@ -4521,7 +4521,7 @@ impl JobProgress {
     }
 }
 
-/// A line of a job's log. Its time is that at which the broker gets it.
+/// A line of a job's log.
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct LogLine {
@@ -4529,6 +4529,9 @@ pub struct LogLine {
     pub level: LogLevel,
     /// Text for people. Cut after 1,000 characters.
     pub message: String,
+    /// How long before this call the line was written. The broker subtracts it from its own time, so the
+    /// clocks need not agree. Default: 0.
+    pub age: Option<Duration>,
 }
 
 impl LogLine {
@@ -4548,6 +4551,14 @@ impl LogLine {
     #[must_use]
     pub fn message(mut self, message: impl Into<String>) -> Self {
         self.message = message.into();
+        self
+    }
+
+    /// How long before this call the line was written. The broker subtracts it from its own time, so the
+    /// clocks need not agree. Default: 0.
+    #[must_use]
+    pub fn age(mut self, age: Duration) -> Self {
+        self.age = Some(age);
         self
     }
 }
@@ -5953,7 +5964,8 @@ pub struct SendToRunRequest {
     pub name: String,
     /// An object. Default (empty): `{}`.
     pub data: Json,
-    /// Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
+    /// Makes the call safe to repeat. A repeat with another name or other data is refused. Default: a
+    /// random id for a call, and for each item of a batch.
     pub request_id: String,
     /// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
     /// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
@@ -5983,7 +5995,8 @@ impl SendToRunRequest {
         self
     }
 
-    /// Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
+    /// Makes the call safe to repeat. A repeat with another name or other data is refused. Default: a
+    /// random id for a call, and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -7470,7 +7483,7 @@ pub struct JobLogInfo {
     pub level: LogLevel,
     /// Text for people.
     pub message: String,
-    /// When the broker got it.
+    /// When the handler wrote it, by the clock of the broker.
     pub time: SystemTime,
     /// Its process instance or run.
     pub process_instance_key: i64,
@@ -10427,8 +10440,8 @@ pub struct WatchRunsRequest {
     /// The `cursor` of the last change that the reader has. Changes of the same millisecond come again.
     /// Default (empty): it begins with the runs that have not ended.
     pub after: String,
-    /// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they
-    /// do not come.
+    /// true: runs that leave the states of the filter, are deleted, expire or get a new key come with
+    /// `removed`. false, or absent on the wire: they do not come. Default: true.
     pub with_removals: Option<bool>,
 }
 
@@ -10453,8 +10466,8 @@ impl WatchRunsRequest {
         self
     }
 
-    /// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they
-    /// do not come.
+    /// true: runs that leave the states of the filter, are deleted, expire or get a new key come with
+    /// `removed`. false, or absent on the wire: they do not come. Default: true.
     #[must_use]
     pub fn with_removals(mut self, with_removals: bool) -> Self {
         self.with_removals = Some(with_removals);

@@ -151,7 +151,7 @@ pub struct Broker {
     /// Its exporters; empty when it does not answer.
     #[prost(message, repeated, tag="7")]
     pub exporters: ::prost::alloc::vec::Vec<ExporterHealth>,
-    /// What is wrong with its clock or time zone, with the cure; empty when nothing is.
+    /// What is wrong with its clock or time zone, with the remedy; empty when nothing is.
     #[prost(string, tag="8")]
     pub clock_problem: ::prost::alloc::string::String,
     /// Its zone; empty when it has none.
@@ -670,7 +670,7 @@ pub struct JournalState {
     #[prost(message, optional, tag="3")]
     pub open: ::core::option::Option<OpenEntries>,
     /// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
-    /// undoes the steps with `has_undo`.
+    /// undoes the entries with `has_undo`.
     #[prost(bool, optional, tag="4")]
     pub undoing: ::core::option::Option<bool>,
     /// The format of the journal: 2027 or 0. Absent if it has no entry.
@@ -703,10 +703,11 @@ pub struct JournalEntry {
     /// Why it has failed. Absent if it has not. A wait fails only with `JournalFull` or `Lost`.
     #[prost(message, optional, tag="5")]
     pub failure: ::core::option::Option<EntryFailure>,
-    /// true: a step that was written with `has_undo`.
+    /// true: a step or call that was written with `has_undo` and has succeeded, or such a fan-out with a child that has.
     #[prost(bool, optional, tag="6")]
     pub has_undo: ::core::option::Option<bool>,
-    /// Of a CallAllEntry, whose value is empty: where its outcomes are.
+    /// Of a CallAllEntry, whose value is empty: where its outcomes are. With a `failure`, the fan-out was stopped by a race
+    /// or by the end of its run. Its outcomes are then only for the undo, and the handler does not get the entry.
     #[prost(message, optional, tag="7")]
     pub fan_out: ::core::option::Option<FanOut>,
 }
@@ -760,7 +761,8 @@ pub struct NewEntry {
     #[prost(message, optional, tag="10")]
     pub undo: ::core::option::Option<UndoEntry>,
     /// The format that the worker writes, 2027. That of the first entry stays with the journal. The following
-    /// fields have no effect in a journal of format 0. Default: 0.
+    /// fields have no effect in a journal of format 0. Default: 0. A call with `has_undo` must say 2028, which counts as
+    /// 2027, so that a broker which would ignore `has_undo` refuses the entry.
     #[prost(uint32, optional, tag="11")]
     pub edition: ::core::option::Option<u32>,
     /// Default: it is in no race.
@@ -898,6 +900,13 @@ pub struct CallEntry {
     /// Of a job: after so long it is canceled, and the entry fails with the type `TimeoutError`, ms.
     #[prost(int64, optional, tag="16")]
     pub timeout_ms: ::core::option::Option<i64>,
+    /// true: the handler can undo each child that completes. Only for a run. It needs no UndoEntry before it.
+    #[prost(bool, optional, tag="17")]
+    pub has_undo: ::core::option::Option<bool>,
+    /// true: the handler has not chosen `fail_when_exhausted`, so the definition of a worker may choose
+    /// otherwise.
+    #[prost(bool, optional, tag="18")]
+    pub end_is_default: ::core::option::Option<bool>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,
@@ -1077,7 +1086,7 @@ pub struct JobProgress {
     #[prost(string, tag="3")]
     pub message: ::prost::alloc::string::String,
 }
-/// A line of a job's log. Its time is that at which the broker gets it.
+/// A line of a job's log.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LogLine {
     /// How serious it is.
@@ -1086,6 +1095,10 @@ pub struct LogLine {
     /// Text for people. Cut after 1,000 characters.
     #[prost(string, tag="2")]
     pub message: ::prost::alloc::string::String,
+    /// How long before this call the line was written, ms. The broker subtracts it from its own time, so the
+    /// clocks need not agree. Default: 0.
+    #[prost(int64, optional, tag="3")]
+    pub age_ms: ::core::option::Option<i64>,
 }
 /// What a handler has emitted since the last call. A worker sends the next call when this one is answered.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1702,7 +1715,7 @@ pub struct JobLogInfo {
     /// Text for people.
     #[prost(string, tag="4")]
     pub message: ::prost::alloc::string::String,
-    /// When the broker got it.
+    /// When the handler wrote it, by the clock of the broker.
     #[prost(int64, tag="5")]
     pub time_ms: i64,
     /// Its process instance or run.
@@ -4070,7 +4083,7 @@ pub struct ClusterReport {
     /// What must end before it can be removed.
     #[prost(message, optional, tag="12")]
     pub left: ::core::option::Option<ClusterRemainder>,
-    /// Why it cannot work with other clusters, each with the cure.
+    /// Why it cannot work with other clusters, each with the remedy.
     #[prost(message, repeated, tag="13")]
     pub problems: ::prost::alloc::vec::Vec<ClusterProblem>,
     /// The era for which all its partitions hold no ids that another cluster owns. 0: there is none.
@@ -4128,7 +4141,7 @@ pub struct ClusterProblem {
     /// The cluster.
     #[prost(int32, tag="1")]
     pub cluster_id: i32,
-    /// Cause and cure.
+    /// Cause and remedy.
     #[prost(string, tag="2")]
     pub text: ::prost::alloc::string::String,
     /// The typed reason, such as PAUSED. Absent for most problems.
@@ -5393,7 +5406,7 @@ pub struct UnmovableInstance {
     /// Key of the root instance.
     #[prost(int64, tag="1")]
     pub process_instance_key: i64,
-    /// The cause and the cure.
+    /// The cause and the remedy.
     #[prost(string, tag="2")]
     pub reason: ::prost::alloc::string::String,
 }
@@ -6222,7 +6235,8 @@ pub struct SendToRunRequest {
     /// JSON text of an object. Default (empty): `{}`.
     #[prost(string, tag="3")]
     pub data: ::prost::alloc::string::String,
-    /// Makes the call safe to repeat. Default (empty): it is not.
+    /// Makes the call safe to repeat. A repeat with another name or other data is refused. Default (empty):
+    /// the call is not safe to repeat.
     #[prost(string, tag="4")]
     pub request_id: ::prost::alloc::string::String,
     /// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
@@ -6319,7 +6333,8 @@ pub struct WatchRunsRequest {
     /// Default (empty): it begins with the runs that have not ended.
     #[prost(string, tag="2")]
     pub after: ::prost::alloc::string::String,
-    /// true: runs that leave the states of the filter, or are deleted, come with `removed`. Default: they do not come.
+    /// true: runs that leave the states of the filter, are deleted, expire or get a new key come with
+    /// `removed`. false, or absent on the wire: they do not come.
     #[prost(bool, optional, tag="3")]
     pub with_removals: ::core::option::Option<bool>,
 }

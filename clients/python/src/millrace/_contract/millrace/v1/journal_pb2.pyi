@@ -198,7 +198,7 @@ class WaitEntry(_message.Message):
     def __init__(self, message_name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., timeout_ms: _Optional[int] = ...) -> None: ...
 
 class CallEntry(_message.Message):
-    __slots__ = ("job_type", "process_id", "variables", "attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "newer_job_type", "queue", "delay_ms", "at_ms", "tags", "keep_completed_ms", "keep_failed_ms", "timeout_ms")
+    __slots__ = ("job_type", "process_id", "variables", "attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "newer_job_type", "queue", "delay_ms", "at_ms", "tags", "keep_completed_ms", "keep_failed_ms", "timeout_ms", "has_undo", "end_is_default")
     JOB_TYPE_FIELD_NUMBER: _ClassVar[int]
     PROCESS_ID_FIELD_NUMBER: _ClassVar[int]
     VARIABLES_FIELD_NUMBER: _ClassVar[int]
@@ -215,6 +215,8 @@ class CallEntry(_message.Message):
     KEEP_COMPLETED_MS_FIELD_NUMBER: _ClassVar[int]
     KEEP_FAILED_MS_FIELD_NUMBER: _ClassVar[int]
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    HAS_UNDO_FIELD_NUMBER: _ClassVar[int]
+    END_IS_DEFAULT_FIELD_NUMBER: _ClassVar[int]
     job_type: str
     process_id: str
     variables: str
@@ -231,7 +233,9 @@ class CallEntry(_message.Message):
     keep_completed_ms: int
     keep_failed_ms: int
     timeout_ms: int
-    def __init__(self, job_type: _Optional[str] = ..., process_id: _Optional[str] = ..., variables: _Optional[str] = ..., attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ..., fail_when_exhausted: bool = ..., newer_job_type: _Optional[str] = ..., queue: _Optional[str] = ..., delay_ms: _Optional[int] = ..., at_ms: _Optional[int] = ..., tags: _Optional[_Union[CallTags, _Mapping]] = ..., keep_completed_ms: _Optional[int] = ..., keep_failed_ms: _Optional[int] = ..., timeout_ms: _Optional[int] = ...) -> None: ...
+    has_undo: bool
+    end_is_default: bool
+    def __init__(self, job_type: _Optional[str] = ..., process_id: _Optional[str] = ..., variables: _Optional[str] = ..., attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ..., fail_when_exhausted: bool = ..., newer_job_type: _Optional[str] = ..., queue: _Optional[str] = ..., delay_ms: _Optional[int] = ..., at_ms: _Optional[int] = ..., tags: _Optional[_Union[CallTags, _Mapping]] = ..., keep_completed_ms: _Optional[int] = ..., keep_failed_ms: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., has_undo: bool = ..., end_is_default: bool = ...) -> None: ...
 
 class CallTags(_message.Message):
     __slots__ = ("values",)

@@ -24,15 +24,15 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1amillrace/v1/progress.proto\x12\x0bmillrace.v1\"\x92\x02\n\x15ReportProgressRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x39\n\x08progress\x18\x03 \x01(\x0b\x32\x18.millrace.v1.JobProgressH\x00R\x08progress\x88\x01\x01\x12*\n\x05lines\x18\x04 \x03(\x0b\x32\x14.millrace.v1.LogLineR\x05lines\x12#\n\rdropped_lines\x18\x05 \x01(\rR\x0c\x64roppedLines\x12\x1b\n\x06offset\x18\x06 \x01(\rH\x01R\x06offset\x88\x01\x01\x42\x0b\n\t_progressB\t\n\x07_offset\"\x18\n\x16ReportProgressResponse\"Q\n\x0bJobProgress\x12\x12\n\x04\x64one\x18\x01 \x01(\x03R\x04\x64one\x12\x14\n\x05total\x18\x02 \x01(\x03R\x05total\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\"P\n\x07LogLine\x12+\n\x05level\x18\x01 \x01(\x0e\x32\x15.millrace.v1.LogLevelR\x05level\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\"\x9b\x01\n\x11\x45mitOutputRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x16\n\x06offset\x18\x03 \x01(\rR\x06offset\x12\x34\n\x07outputs\x18\x04 \x03(\x0b\x32\x1a.millrace.v1.EmittedOutputR\x07outputs\"\x14\n\x12\x45mitOutputResponse\"k\n\rEmittedOutput\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n\x04\x64\x61ta\x18\x02 \x01(\tR\x04\x64\x61ta\x12\x12\n\x04step\x18\x03 \x01(\tR\x04step\x12\x1e\n\nrepetition\x18\x04 \x01(\rR\nrepetition*b\n\x08LogLevel\x12\x19\n\x15LOG_LEVEL_UNSPECIFIED\x10\x00\x12\x12\n\x0eLOG_LEVEL_INFO\x10\x01\x12\x12\n\x0eLOG_LEVEL_WARN\x10\x02\x12\x13\n\x0fLOG_LEVEL_ERROR\x10\x03\x32\xb4\x01\n\x08Progress\x12Y\n\x0eReportProgress\x12\".millrace.v1.ReportProgressRequest\x1a#.millrace.v1.ReportProgressResponse\x12M\n\nEmitOutput\x12\x1e.millrace.v1.EmitOutputRequest\x1a\x1f.millrace.v1.EmitOutputResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1amillrace/v1/progress.proto\x12\x0bmillrace.v1\"\x92\x02\n\x15ReportProgressRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x39\n\x08progress\x18\x03 \x01(\x0b\x32\x18.millrace.v1.JobProgressH\x00R\x08progress\x88\x01\x01\x12*\n\x05lines\x18\x04 \x03(\x0b\x32\x14.millrace.v1.LogLineR\x05lines\x12#\n\rdropped_lines\x18\x05 \x01(\rR\x0c\x64roppedLines\x12\x1b\n\x06offset\x18\x06 \x01(\rH\x01R\x06offset\x88\x01\x01\x42\x0b\n\t_progressB\t\n\x07_offset\"\x18\n\x16ReportProgressResponse\"Q\n\x0bJobProgress\x12\x12\n\x04\x64one\x18\x01 \x01(\x03R\x04\x64one\x12\x14\n\x05total\x18\x02 \x01(\x03R\x05total\x12\x18\n\x07message\x18\x03 \x01(\tR\x07message\"w\n\x07LogLine\x12+\n\x05level\x18\x01 \x01(\x0e\x32\x15.millrace.v1.LogLevelR\x05level\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\x12\x1a\n\x06\x61ge_ms\x18\x03 \x01(\x03H\x00R\x05\x61geMs\x88\x01\x01\x42\t\n\x07_age_ms\"\x9b\x01\n\x11\x45mitOutputRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x16\n\x06offset\x18\x03 \x01(\rR\x06offset\x12\x34\n\x07outputs\x18\x04 \x03(\x0b\x32\x1a.millrace.v1.EmittedOutputR\x07outputs\"\x14\n\x12\x45mitOutputResponse\"k\n\rEmittedOutput\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n\x04\x64\x61ta\x18\x02 \x01(\tR\x04\x64\x61ta\x12\x12\n\x04step\x18\x03 \x01(\tR\x04step\x12\x1e\n\nrepetition\x18\x04 \x01(\rR\nrepetition*b\n\x08LogLevel\x12\x19\n\x15LOG_LEVEL_UNSPECIFIED\x10\x00\x12\x12\n\x0eLOG_LEVEL_INFO\x10\x01\x12\x12\n\x0eLOG_LEVEL_WARN\x10\x02\x12\x13\n\x0fLOG_LEVEL_ERROR\x10\x03\x32\xb4\x01\n\x08Progress\x12Y\n\x0eReportProgress\x12\".millrace.v1.ReportProgressRequest\x1a#.millrace.v1.ReportProgressResponse\x12M\n\nEmitOutput\x12\x1e.millrace.v1.EmitOutputRequest\x1a\x1f.millrace.v1.EmitOutputResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.progress_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_LOGLEVEL']._serialized_start=800
-  _globals['_LOGLEVEL']._serialized_end=898
+  _globals['_LOGLEVEL']._serialized_start=839
+  _globals['_LOGLEVEL']._serialized_end=937
   _globals['_REPORTPROGRESSREQUEST']._serialized_start=44
   _globals['_REPORTPROGRESSREQUEST']._serialized_end=318
   _globals['_REPORTPROGRESSRESPONSE']._serialized_start=320
@@ -40,13 +40,13 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_JOBPROGRESS']._serialized_start=346
   _globals['_JOBPROGRESS']._serialized_end=427
   _globals['_LOGLINE']._serialized_start=429
-  _globals['_LOGLINE']._serialized_end=509
-  _globals['_EMITOUTPUTREQUEST']._serialized_start=512
-  _globals['_EMITOUTPUTREQUEST']._serialized_end=667
-  _globals['_EMITOUTPUTRESPONSE']._serialized_start=669
-  _globals['_EMITOUTPUTRESPONSE']._serialized_end=689
-  _globals['_EMITTEDOUTPUT']._serialized_start=691
-  _globals['_EMITTEDOUTPUT']._serialized_end=798
-  _globals['_PROGRESS']._serialized_start=901
-  _globals['_PROGRESS']._serialized_end=1081
+  _globals['_LOGLINE']._serialized_end=548
+  _globals['_EMITOUTPUTREQUEST']._serialized_start=551
+  _globals['_EMITOUTPUTREQUEST']._serialized_end=706
+  _globals['_EMITOUTPUTRESPONSE']._serialized_start=708
+  _globals['_EMITOUTPUTRESPONSE']._serialized_end=728
+  _globals['_EMITTEDOUTPUT']._serialized_start=730
+  _globals['_EMITTEDOUTPUT']._serialized_end=837
+  _globals['_PROGRESS']._serialized_start=940
+  _globals['_PROGRESS']._serialized_end=1120
 # @@protoc_insertion_point(module_scope)

@@ -48,12 +48,14 @@ class JobProgress(_message.Message):
     def __init__(self, done: _Optional[int] = ..., total: _Optional[int] = ..., message: _Optional[str] = ...) -> None: ...
 
 class LogLine(_message.Message):
-    __slots__ = ("level", "message")
+    __slots__ = ("level", "message", "age_ms")
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    AGE_MS_FIELD_NUMBER: _ClassVar[int]
     level: LogLevel
     message: str
-    def __init__(self, level: _Optional[_Union[LogLevel, str]] = ..., message: _Optional[str] = ...) -> None: ...
+    age_ms: int
+    def __init__(self, level: _Optional[_Union[LogLevel, str]] = ..., message: _Optional[str] = ..., age_ms: _Optional[int] = ...) -> None: ...
 
 class EmitOutputRequest(_message.Message):
     __slots__ = ("job_key", "lease_token", "offset", "outputs")

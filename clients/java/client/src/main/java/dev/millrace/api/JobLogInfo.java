@@ -46,7 +46,7 @@ public final class JobLogInfo {
     return this.message;
   }
 
-  /** When the broker got it. */
+  /** When the handler wrote it, by the clock of the broker. */
   public Instant time() {
     return this.time;
   }

@@ -2,12 +2,14 @@
 package dev.millrace.api;
 
 import dev.millrace.ApiCalls;
+import java.time.Duration;
 import java.util.Arrays;
 
-/** A line of a job's log. Its time is that at which the broker gets it. */
+/** A line of a job's log. */
 public final class LogLine {
   private LogLevel level;
   private String message;
+  private Duration age;
 
   /** Makes one in which nothing is set. */
   public LogLine() {}
@@ -24,6 +26,15 @@ public final class LogLine {
     return this;
   }
 
+  /**
+   * How long before this call the line was written. The broker subtracts it from its own time, so the
+   * clocks need not agree. Default: 0.
+   */
+  public LogLine age(Duration value) {
+    this.age = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.LogLine.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.LogLine.newBuilder();
     if (this.level != null) {
@@ -32,11 +43,14 @@ public final class LogLine {
     if (this.message != null) {
       wire.setMessage(this.message);
     }
+    if (this.age != null) {
+      wire.setAgeMs(this.age.toMillis());
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {level, message};
+    return new Object[] {level, message, age};
   }
 
   @Override
@@ -51,6 +65,6 @@ public final class LogLine {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("LogLine", "level message", fieldValues());
+    return ApiCalls.describe("LogLine", "level message age", fieldValues());
   }
 }

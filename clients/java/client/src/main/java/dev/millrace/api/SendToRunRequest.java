@@ -46,7 +46,10 @@ public final class SendToRunRequest {
     return this;
   }
 
-  /** Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch. */
+  /**
+   * Makes the call safe to repeat. A repeat with another name or other data is refused. Default: a
+   * random id for a call, and for each item of a batch.
+   */
   public SendToRunRequest requestId(String value) {
     this.requestId = value;
     return this;

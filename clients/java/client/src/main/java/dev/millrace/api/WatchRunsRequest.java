@@ -37,8 +37,8 @@ public final class WatchRunsRequest {
   }
 
   /**
-   * true: runs that leave the states of the filter, or are deleted, come with {@code removed}. Default: they
-   * do not come.
+   * true: runs that leave the states of the filter, are deleted, expire or get a new key come with
+   * {@code removed}. false, or absent on the wire: they do not come. Default: true.
    */
   public WatchRunsRequest withRemovals(boolean value) {
     this.withRemovals = value;
@@ -51,9 +51,7 @@ public final class WatchRunsRequest {
     if (this.after != null) {
       wire.setAfter(this.after);
     }
-    if (this.withRemovals != null) {
-      wire.setWithRemovals(this.withRemovals);
-    }
+    wire.setWithRemovals(this.withRemovals == null || this.withRemovals);
     return wire;
   }
 
