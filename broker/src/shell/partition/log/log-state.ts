@@ -1,4 +1,4 @@
-/** What `openLog` hands to a log. */
+/** The files and positions that opening a log folder has found, from which the open log continues. */
 import type { DiskFile } from '../../platform/disk.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { LogMeta } from './log-meta.ts';

@@ -152,7 +152,7 @@ function otherSlot(slot: 0 | 1): 0 | 1 {
   return slot === 0 ? 1 : 0;
 }
 
-/** The memory in which slots are encoded, because one follows each sync of the log. It has zeros behind the last payload. */
+/** One buffer for encoding all slots, because a slot is written after each sync of the log. It has zeros after the last payload. */
 const encoded = Buffer.alloc(SLOT_BYTES);
 const checkedPart = encoded.subarray(8);
 

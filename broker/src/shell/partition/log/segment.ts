@@ -24,7 +24,7 @@ export interface SegmentHeader {
   /** Increases by one per segment. It is also in the file name. */
   readonly number: number;
   readonly firstPosition: number;
-  /** See the salt of a frame. */
+  /** Every frame of the segment repeats it, which tells them from old frames in a reused file. */
   readonly salt: number;
   /**
    * Checksum of the last frame before this segment. The chain of frames crosses files, so a missing

@@ -75,7 +75,7 @@ export class SyncPlace {
   /** When the sync in the thread pool has begun. */
   #runningSinceMs: number | undefined;
 
-  /** `isOnlyPartition`: see `LogOptions.isOnlyPartition`. */
+  /** `isOnlyPartition`: whether the broker has no other partition and no cluster, so that all commands wait for the sync anyway. */
   constructor(clock: Clock, mode: SyncMode, isOnlyPartition = (): boolean => false) {
     this.#clock = clock;
     this.#mode = mode;

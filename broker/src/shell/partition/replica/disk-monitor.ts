@@ -1,8 +1,10 @@
 /**
- * Watches the free disk space of a partition. On a disk that is nearly full, it first refuses
- * commands that create work. Data for accepted work may use a share of the reserves. The rest of the log is for commands that end
- * work, because they free space. The last part of the log is only for events of committed commands: without these events
- * the state cannot be stored, and then nothing of the log can be deleted. It also notices a disk that hangs.
+ * Watches the free disk space for one replica, and notices a disk that hangs.
+ *
+ * Two reserves are kept free: a fixed one, and the "claims", which estimate what accepted work will still write. When only they are left,
+ * the disk counts as full, and new work is refused. Commands for accepted work may then use a share of the reserves, and small commands
+ * that end work all of them. The end of the log's last segment is only for the events of committed commands: without them the state cannot
+ * be stored, and so no log could be deleted.
  */
 
 import type { Clock } from '../../platform/clock.ts';
@@ -41,7 +43,7 @@ export interface DiskMonitorParts {
   log(): Pick<Log, 'checkSpace' | 'hasNextSegment' | 'syncTimes'>;
   /** Returns this replica's part of the free bytes that accepted work does not need. Default: it needs none. */
   readonly room?: ((freeBytes: number) => number) | undefined;
-  /** Default: there are none. */
+  /** The space that accepted work will still need, over all replicas on the disk. Default: none. */
   readonly claims?: Pick<DiskClaims, 'bytes' | 'replicas'> | undefined;
   /** Returns what fills the disk and needs an operator, as a text to append to a message. Default: nothing does. */
   readonly cause?: (() => string) | undefined;
@@ -86,7 +88,7 @@ export class DiskMonitor {
     return this.#isFull;
   }
 
-  /** See {@link DiskMonitorParts.cause}. Empty unless the disk is nearly full. */
+  /** What fills the disk and needs an operator, as text to append to a message. Empty unless the disk is nearly full. */
   get cause(): string {
     return this.#cause;
   }
@@ -131,7 +133,10 @@ export class DiskMonitor {
     return this.#isFull || queuedBytes > this.#commandBytes ? DISK_FULL_REASON + this.#cause : undefined;
   }
 
-  /** Follows {@link refusal}, for a command that may use up a `share` of the reserves: 0 for new work, and Infinity for a remedy. */
+  /**
+   * Call it after {@link refusal}, with the same sizes. Returns why a command that may use up a `share` of the reserves is refused;
+   * undefined if it is accepted. The share is 0 for new work, and Infinity for a small command that ends work.
+   */
   allowanceRefusal(share: number, bytes = 0, queuedBytes = 0): string | undefined {
     if (this.#isForEvents) return DISK_FULL_REASON + this.#cause;
     if (share > 1 || !(this.#isFull || queuedBytes > this.#commandBytes)) return undefined;
@@ -171,7 +176,10 @@ export class DiskMonitor {
     this.#cancel();
   }
 
-  /** `earlierBytes`: of the commands that the last check has not seen. Each other replica may have accepted as many. */
+  /**
+   * Whether a command stays within a share of the reserves. `earlierBytes`: the size of the accepted commands that the last measurement has
+   * not seen. Each other replica on the disk is assumed to have accepted as much.
+   */
   #fits(share: number, bytes: number, earlierBytes: number): boolean {
     const { bytes: claimedBytes, replicas } = this.#parts.claims ?? { bytes: 0, replicas: 1 };
     const leftBytes = this.#freeBytes - claimedBytes + share * (claimedBytes + this.#reserveBytes);

@@ -1,4 +1,7 @@
-/** Who still needs the log of a replica. It is deleted up to the stored state, but not beyond a retention. */
+/**
+ * Tracks who still needs the log of a replica, such as exporters, the archive and lagging followers. The log is deleted up to the stored
+ * state, but not beyond a retention. A retention that "breaks" no longer protects its records.
+ */
 import type { Log } from '../log/log.ts';
 
 /** One reader's claim on the log. It is not stored: whoever needs it adds it again after each start. */

@@ -35,7 +35,7 @@ export interface ClusterTime {
   readonly knowsOthers: boolean;
   /** Whether the majority agrees with the clock of this broker. */
   readonly isConfirmed: boolean;
-  /** The time from which a new leader counts on while {@link clock} is behind it. Default: that of the newest record. */
+  /** The time from which a new leader continues while {@link clock} is behind the log's newest record. Default: the time of that record. */
   resumedMs?(newestRecordMs: number): number;
   /** Whether a broker should not lead, because its clock or its time zone is not the majority's. */
   isOutvoted(nodeId: number): boolean;
@@ -109,7 +109,7 @@ export interface OpenPartitionOptions {
   readonly firstLevel?: (() => number) | undefined;
   /** Returns the feature level in force, as far as the broker knows it. Default: none. */
   readonly clusterLevel?: (() => number) | undefined;
-  /** See `--reset-log-time`. Default false. */
+  /** Whether a leader sets the log's time back to the system clock if it is ahead (`--reset-log-time`). Default false. */
   readonly resetsLogTime?: boolean;
   /** Limits of one process instance. A change is written to the log. Default: the initial values of PARTITION. */
   readonly instanceLimits?: { readonly instanceBytesMax: number; readonly instanceElementsMax: number };
@@ -119,9 +119,9 @@ export interface OpenPartitionOptions {
    */
   readonly segmentBytes?: number;
   /**
-   * Process instances that stay in memory although they wait. Further ones are read from the store when
-   * they go on. Default 10,000, and 64 MiB of plain runs. While they are new, three times as many more stay in memory.
-   * A start reads a table of ids, or another one with summaries, only if it has no more rows than this.
+   * How many waiting process instances stay in memory. Further ones are paged out, and read from the store when they continue. Default:
+   * 10,000, plus 64 MiB of runs that consist of a single job. New work is refused when three times as many new instances await paging. At a
+   * start, large tables with more rows than this begin paged out.
    */
   readonly waitingInMemoryMax?: number;
   /** What the replicas of a process share. Default: memory has no limit in bytes, and the disk only a fixed reserve. */
@@ -141,7 +141,7 @@ export interface OpenPartitionOptions {
    * behind it is kept. Default: no exporter needs any.
    */
   readonly exportedPosition?: (() => number) | undefined;
-  /** See `LogRetention.explain`, for these exporters. */
+  /** Returns sentences for operators: which exporters still need the log before a position, and how to release it. */
   readonly explainExporters?: ((position: number) => readonly string[]) | undefined;
   /** Like {@link exportedPosition}, for the alerts to a chat. Their log never takes the room of new work. */
   readonly alertedPosition?: (() => number) | undefined;
@@ -156,9 +156,9 @@ export interface OpenPartitionOptions {
   readonly isLedHere?: ((partitionId: number) => boolean) | undefined;
   /** Called when role, term or known leader of this replica have changed. */
   roleChanged?(): void;
-  /** The data of this replica is from the past of its group, or from another life of it. The replica has stopped. */
+  /** Called when the replica has stopped because its data does not fit its group: it is an old copy, or from before a restore. */
   outdated?(reason: string): void;
-  /** Called when this replica leads and `OpenedPartition.addition` has changed. */
+  /** Called on the leader when the addition or removal of partitions has advanced. */
   partitionsChanged?(): void;
   /** Counts how long the jobs that the leader gives out have waited. */
   readonly jobWaits?: JobWaits;
@@ -175,7 +175,7 @@ export interface OpenPartitionOptions {
     | {
         /** As {@link send}, from the partition with an id to the one with a number. */
         send(fromId: number, toNumber: number, command: AnyCommand): void;
-        /** See the effect `fleetChanged`. */
+        /** Called when this partition's state of the fleet has changed. `isAwaited`: somebody waits for that change to become known. */
         changed(isAwaited: boolean): void;
         /** Whether the broker has started, and has not caught up with the other clusters yet. */
         readonly holdsDueWork?: (known: FleetState) => boolean;
@@ -215,9 +215,9 @@ export type OpenedPartition =
       storedState(): Promise<Snapshot<Uint8Array>>;
       /** What a full disk keeps this replica from. */
       diskState?(): DiskState;
-      /** See `leasesOfGateway`. */
+      /** The deadlines of the jobs that were given out through a gateway, by job key. */
       leases(gateway: number): ReadonlyMap<number, number>;
-      /** See {@link JobDispatch.answered}. */
+      /** Resolves when the activations that are under way now have been answered. */
       activationsAnswered(): Promise<void>;
       /** What the log adds up to, as far as this replica has applied it. */
       state(): State;
@@ -229,9 +229,15 @@ export type OpenedPartition =
       members(): Members;
       /** The other replicas, as this one knows them while it leads. */
       others(): readonly OtherReplica[];
-      /** Hands leadership to another replica before a planned stop. See `Replica.handOver`. */
+      /**
+       * Hands leadership to another replica before a planned stop, preferably to `to`. Resolves when it has taken over, or after a
+       * time-out.
+       */
       handOver(to?: number): Promise<void>;
-      /** Adds, promotes or removes one replica. See `Replica.changeConfiguration`. */
+      /**
+       * Adds, promotes or removes one replica. Only on the leader. Resolves when the change is in force, or with the reason why it may not
+       * be.
+       */
       changeMember(change: MemberChange): Promise<Problem | undefined>;
       /** Writes the identity of the cluster to a log that has none. It ends as a change of the members does. */
       writeIdentity(identity: string): Promise<Problem | undefined>;

@@ -8,7 +8,7 @@ export interface AddedPartition {
   readonly nodeIds: readonly number[];
 }
 
-/** The way of messages to partitions that were added. */
+/** The progress of moving buffered messages to added partitions, to which their correlation keys now belong. */
 export interface MessageMove {
   /** Number of partitions that have messages afterwards. */
   readonly partitionCount: number;
@@ -24,6 +24,7 @@ export class PartitionList {
    * the hash names, and that one may name another. 0: over those that the cluster began with.
    */
   routedCount = 0;
+  /** The removal of partitions that is under way, if any. */
   removal: MemberProperties['removal'];
   readonly #removalListeners = new Set<(partition: Partition) => void>();
   readonly #listeners = new Set<(partition: Partition) => void>();

@@ -69,15 +69,15 @@ export interface Partition {
    * tests and operators: it reads every row.
    */
   stateHash(): Promise<{ readonly position: number; readonly hash: string }>;
-  /** The lowest ids above `after` of the codec's objects that the leader's state refers to. It reads every row. */
+  /** The lowest ids above `after` of the payloads in an object store that the leader's state refers to. It reads every row. */
   referencedObjects?(after: string): Promise<readonly string[] | Problem>;
 }
 
 /** How to treat a command. */
 export interface SubmitOptions {
   /**
-   * The command ends work (the outcome of a job, a cancellation), so it is accepted when the inbox
-   * or the disk is nearly full.
+   * The command ends work, like the outcome of a job or a cancellation. It is accepted even when the inbox, the memory or the disk is
+   * nearly full.
    */
   readonly exempt?: boolean;
   /**
@@ -135,7 +135,7 @@ export interface JobSubscription {
   readonly isTokenOptional?: boolean | undefined;
   /** Asks for fenced attempts, and an incident after so many lost leases in a row; 0: never. */
   readonly lostLeasesMax?: number | undefined;
-  /** The worker can continue journals of the edition. */
+  /** The worker can replay journals that follow the current rules for steps. Older SDKs cannot. */
   readonly servesEdition?: boolean | undefined;
   readonly tenantIds: readonly string[];
   /** In a cluster: the number of the process that passes the jobs on. */
@@ -152,7 +152,7 @@ export interface JobSubscription {
   deliver(jobs: readonly ActivatedJob[], truncated: boolean): boolean | Promise<boolean>;
 }
 
-/** Jobs that follow each other in a queue, and have the same priority and about the same age. */
+/** Jobs that follow each other in a queue, and have the same priority and about the same age. "Run" is meant as in run-length encoding. */
 export interface JobRun {
   readonly jobs: number;
   readonly priority: number;
@@ -169,7 +169,7 @@ export interface ActivatedJob {
 
 /** A job that was canceled while it was activated. */
 export interface CanceledJob {
-  /** Of a job that has moved with its lease: the whole keys by which its worker may know it. */
+  /** For a job that moved here from another partition while it was leased: the full keys by which its worker may know it. */
   readonly formerKeys?: readonly bigint[];
   /** Counter part of the key. */
   readonly key: number;

@@ -1,7 +1,10 @@
 /**
- * The rules of the pin. A leader answers before the events are committed, so its successor processes the last commands
- * again and must get the same results. Only an equal build is sure to. The pin in the log names the build that may
- * answer early; without one, the partition is open to all builds. `leader/outbox.ts` holds the answers back.
+ * Keeps rolling upgrades safe. A leader answers a command before its events are committed, so after a crash its successor processes the
+ * last commands again, and must get the same results. Only the same build of the broker is sure to.
+ *
+ * The "pin" is a value in the log that names the build which may answer early. A leader that sees replicas with another build clears it,
+ * and answers then wait for their events. A new leader that finds unprocessed commands under another build's pin hands over to a replica
+ * with that build.
  */
 import type { Builds, OpenPartitionOptions } from './open-options.ts';
 import { canLead, type OtherReplica } from './raft/leader-hand-over.ts';
@@ -22,13 +25,16 @@ type PinHolder = 'own' | 'other' | 'none';
 /** The pin as a replica knows it. */
 export interface PinStatus {
   readonly holder: PinHolder;
-  /** A later record of the log may have changed the pin. */
+  /** The log position at which the pin was read. A later record may have changed it. */
   readonly position: number;
   /** Whether another replica is known to have another build. */
   readonly isMixed: boolean;
 }
 
-/** A wrong clock is the smaller harm, because the commands have their times already. */
+/**
+ * Chooses among the replicas with the pinned build. One with a wrong clock will do if need be, because the commands have their time stamps
+ * already.
+ */
 function bestOf(holders: readonly OtherReplica[]): OtherReplica | undefined {
   return holders.find(canLead) ?? holders.find((replica) => canLead({ ...replica, isOutvoted: false }));
 }

@@ -28,7 +28,7 @@ const PILE_WARNING_MS = 600_000;
 /** The health of one replica. It writes each change to the log of the broker. */
 export class ReplicaHealth {
   readonly disk: DiskMonitor;
-  /** See `DiskUser`. The snapshot writer keeps it up to date. */
+  /** The size of the payloads that have entered the state since the store was last flushed. The snapshot writer keeps it up to date. */
   unflushedPayloadBytes = 0;
   readonly #options: OpenPartitionOptions;
   #storeProblem = '';
@@ -56,7 +56,7 @@ export class ReplicaHealth {
           return roomBytes / budgets.disk.replicas;
         }),
       claims: budgets?.disk,
-      // Neither the last segment nor what the store lacks could be deleted anyway.
+      // Names the readers that keep the log from being deleted. The last segment, and records that the store lacks, must stay in any case.
       cause: () => retentions.explain(Math.min(store().durablePosition + 1, log().firstPositionWithin(0)), log()),
       clock,
       timers,

@@ -1,4 +1,7 @@
-/** The states of a replica, and the only way from one to another. README.md has the table. */
+/**
+ * The state machine of a replica's life: it opens, follows, leads, hands over, steps down, installs a snapshot, fails and closes.
+ * {@link transition} is the only way between states, and asserts the invariants between Raft, the log and the store.
+ */
 
 /**
  * `Leader` is what processes commands. A replica that fails or closes while it leads keeps it, because it knows the

@@ -53,10 +53,12 @@ export function replicaStatus(
   };
 }
 
+/** The number of partitions after it was changed; undefined if it never was, or while a change is under way. */
 function changedCountOf({ partition: { addition }, removal }: State): Pick<PartitionStatus, 'partitionCount'> | undefined {
   return addition?.isComplete === true && removal.open === undefined ? { partitionCount: addition.value.partitionCount } : undefined;
 }
 
+/** Adds to a description of damaged data what happens next, or what the operator must do. */
 export function withRemedy(damage: string, { isAlone }: Pick<Consensus, 'isAlone'>): string {
   return isAlone
     ? `${damage}. No other broker has this partition: check the disk, and restore a backup with 'millrace restore'`

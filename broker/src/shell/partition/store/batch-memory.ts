@@ -9,7 +9,7 @@ const CHUNK_BYTES = 1024 * 1024;
 /** Gives out pieces of memory until {@link BatchMemory.reset} takes all of them back. */
 export class BatchMemory {
   #chunks: Buffer[] = [];
-  /** Chunks that have pieces of the present batch. Only the last one has space. */
+  /** The number of chunks that the current batch uses. Only the last of them has space left. */
   #begun = 0;
   #used = CHUNK_BYTES;
 

@@ -1,6 +1,6 @@
 /**
- * The most numerous rows keep the value of a record, most of whose members have their defaults. The store has that
- * value in the binary form of the log, which leaves them out. Decoded values then share the defaults, as new ones do.
+ * Shrinks the most numerous rows of the store. They contain the value of a record, most of whose fields have their defaults. That value is
+ * stored in the log's binary form, which omits defaults. Decoded values then share the default objects in memory, as new ones do.
  */
 
 import { TABLES } from '../../../core/engine/state/tables.ts';
@@ -11,7 +11,9 @@ import { idReservation } from '../../../core/protocol/values/run-id.ts';
 import type { Allocate } from './row-key.ts';
 import type { Row } from './state-store.ts';
 
-/** Pages by process instance. Their `rows` have table, key and row of each row, one after the other. */
+/**
+ * The table of paged-out process instances. A page has all rows of one instance in a flat list, `rows`: table, key, row, table, key, row.
+ */
 export const PAGES = 1_000;
 
 const CODECS = new Map<number, Field<unknown>>([

@@ -1,6 +1,6 @@
 /**
- * The free disk space that accepted work will still need, for all replicas of a process. New work gets only the rest. The
- * claims come on top of the fixed reserve of `log/disk-budget.ts`.
+ * Estimates the disk space that accepted work will still need, for all replicas of a process: to compact each store, and to write what the
+ * stores and the history have not taken from the log yet. New work gets only the rest. These "claims" come on top of a fixed reserve.
  */
 import type { Log } from '../../log/log.ts';
 import { placeBefore } from '../../log/segment.ts';
@@ -10,8 +10,8 @@ const MIB = 1024 * 1024;
 /** RocksDB frees space only by copying the rows that remain, up to this much at once: its `max_compaction_bytes`. */
 const COMPACTION_BYTES_MAX = 1600 * MIB;
 /**
- * Before that, rows that change are written a second time: a lease rewrites the input of its job. So much is claimed for that,
- * which is also what RocksDB allocates in advance for one file: its `target_file_size_base`.
+ * Until a compaction, a changed row is on the disk twice. For example, a lease rewrites the input of its job. Up to this much is claimed
+ * for that, which is also what RocksDB allocates in advance for one file: its `target_file_size_base`.
  */
 const TABLE_FILE_BYTES = 64 * MIB;
 /** Records that the store lacks will be in one of its files, and in the copy of that. */
@@ -63,7 +63,8 @@ export class DiskClaims {
     const ofStore = ofCompaction + STORED_COPIES * Math.max(bytesBehind(log, durablePosition), unflushedPayloadBytes);
     const ofHistory = Math.min(HISTORY_BYTES_MAX, bytesBehind(log, exportedPosition));
     this.#claims.set(partitionId, ofStore + ofHistory);
-    // A compaction that runs has a part of its claim already. That matters only where space is short.
+    // A running compaction has already written a part of its claim, which must not count twice. Measuring that reads the folder, so it is
+    // done only when space is short.
     if (files !== undefined && freeBytes < 2 * this.bytes)
       this.#claims.set(partitionId, Math.max(0, ofStore - files.temporaryBytes()) + ofHistory);
     return freeBytes - this.bytes;

@@ -1,6 +1,7 @@
 /**
- * Activates jobs for the workers that wait for them. Each job type has one queue, oldest job first.
- * The least loaded worker gets the next job. A worker that finds no job costs nothing until there is one.
+ * Activates jobs for the workers that wait for them. A worker opens a subscription (a "waiter"), and grants one credit for each job that it
+ * wants. When jobs are available, the dispatch divides them among the least loaded waiters, submits an activation command for each, and
+ * delivers the jobs in the answer. A worker that finds no job costs nothing until there is one.
  */
 import type { ContestedBucket } from '../../../../core/engine/state/job-lanes.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
@@ -15,7 +16,7 @@ import { LeaseHolders } from './lease-holders.ts';
 import { QueueTurns } from './queue-turns.ts';
 import { type Waiter, WaiterGroup } from './waiter-group.ts';
 
-/** How long jobs are kept for a pool whose standing offer is used up, in milliseconds. See {@link Waiter.isStanding}. */
+/** How long a worker's share of jobs is kept while its pool of credits is expected to ask for more, in milliseconds. */
 export const NEXT_REQUEST_MS = 250;
 /** Pause before the next try after a refused activation, in milliseconds. */
 const RETRY_PAUSE_MS = 200;
@@ -29,7 +30,7 @@ const NO_BUCKETS: readonly ContestedBucket[] = [];
 export interface JobDispatchParts {
   /** Returns the number of jobs that can be activated. */
   countWaiting(tenantId: string, type: string): number;
-  /** The buckets of queues for whose permits other job types wait, too. */
+  /** The limits of the queues in which other job types compete with this one for permits. */
   contested?(tenantIds: readonly string[], type: string): readonly ContestedBucket[] | undefined;
   /** Appends a command, also when the inbox is full. */
   submit(command: AnyCommand): Promise<Answer>;
@@ -38,13 +39,16 @@ export interface JobDispatchParts {
   /** Returns the feature level in force. */
   level?(): number;
   readonly timers: Timers;
-  /** Those of the broker. Default: no leases are known. */
+  /** The counts of leases by worker name, which all partitions of the broker share. Default: no leases are known. */
   readonly holders?: LeaseHolders | undefined;
   /** Default: 1. */
   readonly partitionId?: number;
 }
 
-/** The jobs of one activation. See {@link JobSubscription.deliver}. */
+/**
+ * The jobs of one activation. `truncated`: more jobs wait, but did not fit. `unfitCount`: jobs skipped because the worker cannot replay
+ * them.
+ */
 interface JobBatch {
   readonly jobs: readonly ActivatedJob[];
   readonly truncated: boolean;
@@ -56,7 +60,7 @@ export class JobDispatch {
   readonly canceled = new CancelNotices();
   readonly #parts: JobDispatchParts;
   readonly #holders: LeaseHolders;
-  /** By job type and name. The one that was served last is the last, so the workers of different tenants take turns. */
+  /** By job type, and then by the group's tenants. A group that was served moves to the end, so that different tenants take turns. */
   readonly #groups = new Map<string, Map<string, WaiterGroup>>();
   /** By job type, the number of jobs that unanswered activation commands will take. */
   readonly #reserved = new TransientMap<string, number>();
@@ -207,7 +211,10 @@ export class JobDispatch {
     return [...tenantIds.slice(first), ...tenantIds.slice(0, first)];
   }
 
-  /** Remembers whose turn is over. A group that has got nothing keeps its turn, or it could ask for the permits that others use. */
+  /**
+   * Updates the turns after an activation. A group that got no job moves back to the front, or others could always take the permits of a
+   * limit.
+   */
   #endTurn(waiter: Waiter, { jobs, unfitCount }: JobBatch): void {
     const { type } = waiter.subscription;
     const last = jobs.at(-1);
@@ -244,7 +251,7 @@ export class JobDispatch {
     else if (answer.kind === 'exhausted') this.#parts.timers.schedule(RETRY_PAUSE_MS, () => this.available(type));
   }
 
-  /** A waiter stays a candidate while it has credits, and for a moment after its standing offer is used up. */
+  /** A waiter stays a candidate while it has credits, and for a moment longer if its pool of credits is expected to ask for more. */
   #keepReady(waiter: Waiter): void {
     if (waiter.credits > 0) return void waiter.group.ready.add(waiter);
     if (waiter.requested > 0 || !waiter.group.ready.has(waiter)) return;

@@ -11,11 +11,13 @@ import type { AnyCommand } from '../../../../core/protocol/record.ts';
 
 /** After so many new entries, the forecast learns anew. That limits what it remembers. */
 const ENTRIES_MAX = 10_000;
-/** Jobs are expected until so many commands in a row have created none. At a join, only one of the branches does. */
+/**
+ * A job type stays expected until this many commands in a row have created none. At a parallel join, only the last branch creates the job.
+ */
 export const MISSES_MAX = 8;
 /**
- * A long batch has an activation behind so many expected jobs of a type. Workers then begin while the rest is processed;
- * with one activation at the end, broker and worker would wait for each other in turn.
+ * A long batch gets an activation after each so many expected jobs of a type. Workers then begin while the rest is processed. With one
+ * activation at the end, broker and workers would wait for each other in turn.
  */
 export const JOBS_PER_SLICE = 64;
 
@@ -46,7 +48,9 @@ export class JobForecast {
   /** Number of jobs that the waiting commands will probably create, by type. */
   #expected = new Map<string, number>();
 
-  /** Of jobs that are not in memory, nothing is expected. `expect` gets all jobs of a type that are expected so far. */
+  /**
+   * `expect` gets the number of jobs of a type that the batch so far will probably create. Completing a paged-out job yields no forecast.
+   */
   constructor(jobs: Table<number, JobRow>, expect: (type: string, jobs: number) => void) {
     this.#jobs = jobs;
     this.#expect = expect;

@@ -1,11 +1,14 @@
-/** Tells how long ago a key was issued, so that jobs have an age without a stored time. */
+/**
+ * Estimates the age of a job from its key, so that no time of creation need be stored. Keys only increase, so a list of marks, each with a
+ * key and the time when it was issued, is enough. Old marks are merged, which bounds the memory.
+ */
 import type { Clock } from '../../../platform/clock.ts';
 
 /** Keys that are issued within this time have the same age, in milliseconds. */
 const STEP_MS = 10;
 /** Older marks are merged as long as no age changes by more than this part. */
 const ERROR_MAX = 0.02;
-/** Marks at which they are merged. A year of work needs fewer than 2,300 afterwards. */
+/** The number of marks that causes a merge. Fewer than 2,300 remain afterwards, even for a year of work. */
 const MARKS_MAX = 4_096;
 
 /** The keys up to `key` that no earlier mark covers were issued at `atMs`. */

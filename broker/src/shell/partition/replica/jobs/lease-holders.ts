@@ -7,7 +7,10 @@ import type { Table } from '../../../../core/engine/state/table.ts';
 import type { Cancel } from '../../../platform/timers.ts';
 import type { WorkerLoad } from './worker-slots.ts';
 
-/** Unused names are kept until all names have doubled in size and have so many characters: a worker is gone between two polls. */
+/**
+ * Names without leases are dropped only once all names together exceed this many characters, and have doubled since the last clean-up. A
+ * polling worker looks unused between two polls, and must not lose its turn then.
+ */
 const KEPT_CHARACTERS_MIN = 100_000;
 
 /** All workers of one name. */
@@ -65,7 +68,10 @@ export class LeaseHolders {
   }
 }
 
-/** A job that a gateway returns says nothing about its worker. */
+/**
+ * Whether the worker failed the job, lost its lease, or gave it back. A job that a gateway could not deliver does not count against the
+ * worker.
+ */
 function isSetback(before: JobRow, after: JobRow): boolean {
   return (
     after.state === 'FAILED' ||

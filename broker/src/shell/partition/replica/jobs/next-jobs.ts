@@ -1,4 +1,4 @@
-/** Describes the front of a job queue, so that a gateway can compare it with those of other partitions. */
+/** Describes the priority and age of the first jobs in a queue, so that a gateway can ask the partition with the oldest jobs first. */
 import { offeredJobs } from '../../../../core/engine/jobs/limits/job-selection.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { JobRun } from '../partition.ts';
@@ -14,7 +14,7 @@ interface QueueFront {
   readonly taken: number;
 }
 
-/** See `Partition.nextJobs`. */
+/** Returns the waiting jobs in the order of activation, grouped by equal priority and age. Undefined if a limit decides that order. */
 export function nextJobs(state: State, times: KeyTimes, { tenantId, type, taken }: QueueFront): readonly JobRun[] | undefined {
   const { lanes } = state.jobs;
   // Under a limit or in a queue, keys take turns, and a partition borrows permits only when it is asked for jobs.

@@ -1,6 +1,9 @@
 /**
- * Divides the permits of a queue among its job types. The engine cannot keep their turns, because it does not know which of them have
- * a worker. It offers a free permit to each type, and only one of their activations could get it.
+ * Shares a queue's limit fairly among the job types in that queue. A limit has a "bucket" of permits, and each activated job takes one.
+ *
+ * The engine knows whose turn it is, but not which types have a waiting worker, so it offers a free permit to all of them. This class
+ * serves the types that are ahead first, and tracks the permits of unanswered activations, so that no two activations ask for the same
+ * permit.
  */
 import type { ContestedBucket } from '../../../../core/engine/state/job-lanes.ts';
 import { TransientMap } from '../../../platform/transient-map.ts';
@@ -13,6 +16,7 @@ export class QueueTurns {
   readonly #heldBack = new Set<string>();
   #isServingAhead = false;
 
+  /** `serve` activates jobs of a type for its waiting workers. */
   constructor(serve: (type: string) => void) {
     this.#serve = serve;
   }
@@ -45,7 +49,7 @@ export class QueueTurns {
     return () => change(-1);
   }
 
-  /** An activation may have left its permits. */
+  /** Serves the types that were held back. Call it after an activation, which may not have used all the permits that it claimed. */
   resume(): void {
     const types = [...this.#heldBack];
     this.#heldBack.clear();

@@ -1,4 +1,4 @@
-/** Counts by job type what leaves no trace in the state that a metric could show, such as runs that have ended as failed. */
+/** Counts events by job type for a metric, where the state keeps no trace of them. An example is runs that have ended as failed. */
 import { LabelSets, labelText } from '../../../platform/label-text.ts';
 
 /** One for all partitions of a broker, so that no count falls when a replica moves away. */
@@ -6,7 +6,7 @@ export class TypeCounts {
   readonly #byType = new Map<string, number>();
   readonly #labels = new LabelSets();
 
-  /** The types beyond the limit of labels share the empty one. */
+  /** The number of metric labels is limited. Types beyond that limit are counted together under the empty name. */
   get byType(): ReadonlyMap<string, number> {
     return this.#byType;
   }

@@ -1,4 +1,7 @@
-/** The subscriptions that wait for the same jobs of a partition: those of one type and the same tenants. */
+/**
+ * The subscriptions of workers ("waiters") that compete for the same jobs of a partition: those of one type and the same tenants. A waiter
+ * has one credit for each job that it has asked for. The group divides the available jobs so that the least loaded workers get them.
+ */
 import type { Cancel } from '../../../platform/timers.ts';
 import type { JobSubscription } from '../partition.ts';
 import { type Candidate, divideJobs } from './divide-jobs.ts';
@@ -7,7 +10,7 @@ import type { WorkerLoad } from './worker-slots.ts';
 
 /** Limit of jobs that one command activates. */
 const JOBS_PER_COMMAND_MAX = 500;
-/** Its multiples, less their whole parts, lie far apart for any number of partitions. */
+/** Gives each partition another starting point among equally loaded workers: the fractional parts of its multiples are evenly spread. */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /** An open subscription. */
@@ -15,24 +18,25 @@ export interface Waiter {
   readonly subscription: JobSubscription;
   readonly tenantIds: readonly string[];
   readonly group: WaiterGroup;
+  /** The counts for all workers with this subscription's worker name. */
   readonly holder: LeaseHolder;
-  /** Its slots if the gateway knows them, or else its holder. */
+  /** Its load: the exact slots if the gateway knows them, or else {@link holder}. */
   readonly worker: WorkerLoad;
-  /** Separates workers that have one name and no slots. */
+  /** When this waiter was last served. It breaks ties between workers that share a name and report no slots. */
   turn: number;
-  /** Credits without an activation command. */
+  /** Credits that no activation command uses yet. */
   credits: number;
   /** Jobs that unanswered activation commands ask for. */
   requested: number;
   /**
-   * Its credits were a standing offer of a pool, which may be as small as one. The pool asks for more when they are used up, so its
-   * part of a burst is kept for it.
+   * Whether its credits come from an idle worker's pool, which may offer a partition as little as one and asks for more once that is used.
+   * So the worker's share of a burst is kept for it briefly, although it has no credits.
    */
   isStanding: boolean;
-  /** Ends the wait for that request. */
+  /** Cancels the timer that ends {@link isStanding}. */
   cancelWait: Cancel | undefined;
   isClosed: boolean;
-  /** Callers of `firstDelivery`. */
+  /** Resolve the polls that wait to learn whether the first activation found jobs. */
   probes: ((found: boolean) => void)[];
   /** Callers of `close` that wait for the last answer. */
   idle: (() => void)[];
@@ -47,7 +51,10 @@ export class WaiterGroup {
   size = 0;
   /** Those that may have room. So full workers cost nothing. */
   readonly ready = new Set<Waiter>();
-  /** Jobs that an activation has left in the queue for a worker that serves the edition. */
+  /**
+   * Jobs that an activation has skipped, because its worker is too old to replay their steps. The next division gives them to newer
+   * workers.
+   */
   unfitCount = 0;
 
   constructor(type: string, tenantIds: readonly string[], name: string) {
@@ -56,7 +63,7 @@ export class WaiterGroup {
     this.name = name;
   }
 
-  /** Whether a worker that serves the edition has credits. */
+  /** Whether a worker that can replay the steps of any job has credits. */
   get hasFitting(): boolean {
     for (const { credits, subscription } of this.ready) if (credits > 0 && subscription.servesEdition === true) return true;
     return false;
@@ -87,7 +94,10 @@ export class WaiterGroup {
   }
 }
 
-/** A worker that fails or gives back every job holds none, and would attract them all. So it takes turns with the next best one. */
+/**
+ * Raises the load of failing workers to that of the least loaded healthy one. A worker that fails or gives back every job holds none, so it
+ * would otherwise look idle and attract all jobs.
+ */
 function levelFailing(candidates: readonly Candidate<Waiter>[]): void {
   let bestSound = Number.POSITIVE_INFINITY;
   let highest = 0;

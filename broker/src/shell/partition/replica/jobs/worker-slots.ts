@@ -1,8 +1,9 @@
-/** How full a worker is, as its gateway knows it. */
+/** The load of a worker, by which a partition gives each job to the least loaded one. A slot is the capacity for one job at a time. */
 import type { Cancel } from '../../../platform/timers.ts';
 
 /** What the partitions of one broker know about a worker, over all its job types. */
 export interface WorkerLoad {
+  /** Jobs that it has leased. */
   held: number;
   /** Jobs that unanswered activations ask for. */
   underWay: number;
@@ -10,7 +11,10 @@ export interface WorkerLoad {
   turn: number;
 }
 
-/** The slots of a worker with a credit pool. All its subscriptions share one object. */
+/**
+ * The slots of a worker that asks for jobs of all its types through one pool of credits. Its gateway keeps the numbers up to date, and all
+ * its subscriptions share one object.
+ */
 export class WorkerSlots implements WorkerLoad {
   held = 0;
   free = 0;

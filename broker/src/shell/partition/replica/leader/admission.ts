@@ -1,4 +1,10 @@
-/** Decides whether the command of a caller gets into the inbox, and answers those that never reach the log. */
+/**
+ * The entrance of a partition's leader. It checks each command of a caller, and either refuses it or puts it into the inbox, the queue for
+ * the next batch of the log. A refused command is never written, so its caller can safely repeat it.
+ *
+ * The checks are, in order: the leader is running, the command's size, the feature level, memory and disk space, and the load. Reads bypass
+ * the log, and go to a queue of their own.
+ */
 
 import { queueName } from '../../../../core/engine/state/jobs.ts';
 import { isRead, isWatch } from '../../../../core/protocol/command-intents.ts';
@@ -25,6 +31,7 @@ const REQUEST_BYTES = 2 * 1024;
 /** Time for followers to read the jobs that their leader has given out, in milliseconds. */
 const FOLLOWERS_LAG_MS = 1_000;
 
+/** The answer while a planned promotion of a standby cluster has stopped all writes here. */
 const QUIESCENT: Answer = {
   kind: 'unavailable',
   reason:
@@ -33,13 +40,13 @@ const QUIESCENT: Answer = {
 };
 
 export class Admission {
-  /** The feature level of the settings that go in front of the next command. An unused partition has no level before that. */
+  /** The feature level that the next batch will configure. A partition that has never processed a command has no level yet. */
   comingLevel = 0;
   readonly #parts: PartitionLoopParts;
   readonly #queues: LoopQueues;
   readonly #pacer: Pacer;
   readonly #activations: ActivationQueue | undefined;
-  /** The least that the instances in memory have weighed at an activation since a time. */
+  /** The smallest size of the instances in memory that an activation has seen since `sinceMs`. Their growth is measured from it. */
   #lowest = { bytes: 0, sinceMs: Number.NEGATIVE_INFINITY };
 
   constructor(parts: PartitionLoopParts, queues: LoopQueues, pacer: Pacer) {
@@ -49,18 +56,20 @@ export class Admission {
     this.#activations = parts.pages.memory && new ActivationQueue(parts.pages.memory.budget);
   }
 
-  /** See {@link Partition.isFull}. */
+  /** Whether the load makes the leader refuse every command that begins work. */
   get isFull(): boolean {
     return this.#queues.inbox.isFull || this.#parts.pages.refusal() !== undefined;
   }
 
-  /** Whether memory or disk are too full for the instances that no caller asks for. */
+  /** Whether schedules and timer start events must wait, because memory or disk space is too short for new work. */
   get holdsStarts(): boolean {
     const { disk, pages } = this.#parts;
     return disk.refusal() !== undefined || pages.memory?.budget.admits('start', pages.memory.unweighedBytes) === false;
   }
 
-  /** See {@link Partition.submit}. */
+  /**
+   * Resolves with the engine's answer, or with a refusal. Never rejects. Activations that read jobs from the disk run only a few at a time.
+   */
   submit(command: AnyCommand, options: SubmitOptions): Promise<Answer> {
     if (this.#activations === undefined || !this.#readsJobs(command)) return this.#admit(command, options);
     return this.#activations.run(() => this.#admit(command, options));
@@ -131,6 +140,7 @@ export class Admission {
     });
   }
 
+  /** Returns why memory or disk space does not allow the command; undefined if they do. */
   #roomRefusal(command: AnyCommand, bytes: number, options: SubmitOptions): string | undefined {
     if (this.#pacer.isPaused) return DISK_FULL_REASON;
     const { disk, pages, engine } = this.#parts;
@@ -141,7 +151,8 @@ export class Admission {
     const ofDisk = disk.allowanceRefusal(diskShareOf(command, admissionClass), bytes, inbox.bytes);
     if (ofDisk !== undefined || pages.memory === undefined || this.#memoryAdmits(admissionClass, bytes)) return ofDisk;
     const { budget } = pages.memory;
-    // Running jobs cannot be paged out. If they all waited for memory, none would ever free any.
+    // Running jobs cannot be paged out. If they all waited for memory, none would ever free any. So unless paging can still make room, the
+    // job returns to its queue without using an attempt.
     if (holdsJobUp(command) && !budget.admits(admissionClass, bytes) && budget.excessRowBytes === 0) this.#giveBack(command);
     return budget.refused();
   }
@@ -162,7 +173,7 @@ export class Admission {
     return budget.admits(admissionClass, bytes + unweighedBytes + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size);
   }
 
-  /** Workers could otherwise bring a whole backlog into memory. Their demand is tried again. */
+  /** Refuses an activation that would load jobs into a full memory. The job dispatch repeats it after a pause. */
   #activationRefusal(command: AnyCommand): string | undefined {
     const budget = this.#parts.pages.memory?.budget;
     if (budget === undefined || !this.#readsJobs(command)) return undefined;
@@ -171,8 +182,9 @@ export class Admission {
   }
 
   /**
-   * A follower must read the same jobs, and shares its memory with other partitions. Their leaders see that only when it has, so all of them
-   * could fill the whole budget at once. The limit is on growth alone, because instances that cannot be paged out must not hold jobs back.
+   * Whether this leader loads jobs faster than its followers can afford. A follower must load the same jobs, and its memory is shared with
+   * other partitions, whose leaders cannot see that. So each partition may grow by only its share of the budget per second. The limit is on
+   * growth and not on size, because instances that cannot be paged out must not block activations for good.
    */
   #outrunsFollowers(budget: MemoryBudget): boolean {
     if (this.#parts.hasFollowers?.() !== true) return false;
@@ -187,7 +199,7 @@ export class Admission {
     const { jobs, residency } = this.#parts.engine.state;
     if (!residency.isUsed) return false;
     const { tenantIds, type } = command.value;
-    // A type with a limit can have too many lanes to look at each.
+    // A job type with a limit has one queue ("lane") for each limit key. They may be too many to check, so assume that one is paged out.
     return tenantIds.some((id) => jobs.queue.paged.count(queueName(id, type)) > 0 || jobs.lanes.turnsOf(id, type).length > 0);
   }
 
@@ -201,7 +213,7 @@ function holdsJobUp(command: AnyCommand): command is CommandOf<'JOURNAL'> | Comm
   return command.valueType === 'JOURNAL' || (command.valueType === 'RUN_OUTPUT' && command.intent === 'EMIT');
 }
 
-/** Whether a command is one of the frequent ones, with nothing large beside its variables. They are not searched for texts. */
+/** Whether a command is on the hot path and can be large only through its variables. That spares measuring all its fields. */
 function isPlain(command: AnyCommand): boolean {
   if (command.valueType === 'JOB') return command.intent === 'COMPLETE' && command.value.result === job.codec.initial.result;
   if (command.valueType === 'PROCESS_INSTANCE_CREATION') return command.value.journal.length + command.value.checkpoint.length === 0;

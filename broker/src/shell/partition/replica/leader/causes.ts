@@ -1,6 +1,6 @@
 /**
- * Commands between partitions name the position that caused them, and the receiver writes that to its log. With it, a
- * restore finds positions at which no partition has a command that its sender has never sent.
+ * Records causality between partitions. A command for another partition names the log position that caused it, and the receiver writes that
+ * to its own log. A restore uses these notes to cut all logs consistently, so that no partition keeps a command whose cause was cut off.
  */
 import type { Effect, Step } from '../../../../core/engine/processing/step.ts';
 import type { AnyCommand, Cause } from '../../../../core/protocol/record.ts';
@@ -14,14 +14,16 @@ export function withCause(effect: Effect, cause: Cause): Effect {
 }
 
 /**
- * Returns a command that must follow a step which sends something and leaves no record. Only a later event proves to a
- * restore that the log has all of that step.
+ * If processing a command sent something but wrote no record, returns an empty note to append after it. Only a later record proves to a
+ * restore that the command was processed.
  */
 export function proofOf({ records, effects }: Step): AnyCommand | undefined {
   return records.length === 0 && effects.some(({ kind }) => kind === 'send') ? noteOf([]) : undefined;
 }
 
-/** Returns the command that must stand in front of these; undefined if none is from another partition. */
+/**
+ * Returns the note to write before these commands, with the latest cause from each sender. Undefined if none came from another partition.
+ */
 export function noteOfCauses(commands: readonly { readonly command: AnyCommand }[]): AnyCommand | undefined {
   let causes: Cause[] | undefined;
   for (const { command } of commands) {

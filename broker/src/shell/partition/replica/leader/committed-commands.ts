@@ -1,4 +1,8 @@
-/** Processes the committed commands of a partition, in the order of the log. */
+/**
+ * Gives committed commands to the engine, in the order of the log. The result for one command is a "step": its events and follow-up
+ * commands go into the next batch, and its answers and effects to the outbox. If a step needs rows that are paged out, they are loaded and
+ * the command is processed again.
+ */
 
 import type { Effect, Step } from '../../../../core/engine/processing/step.ts';
 import { queueName } from '../../../../core/engine/state/jobs.ts';
@@ -22,17 +26,17 @@ import type { Outbox } from './outbox.ts';
  */
 const EVENTS_BYTES_MAX = 1024 * 1024;
 /**
- * So many commands are processed without a look at the bytes, because the look encodes their events. For an instance
- * that runs alone, these are its creation and the activation of its job: their answers can leave first.
+ * This many commands are processed before the size of the batch is checked, because that check encodes the events. Under light load they
+ * are the creation of an instance and the activation of its job, whose answers can then leave before any encoding.
  */
 const UNMEASURED_COMMANDS = 2;
 
-/** A larger model takes a tenth of a second or more, in bytes. */
+/** A model with more bytes takes a tenth of a second or more to deploy. */
 const LARGE_MODEL_BYTES = 100 * 1024;
 
 /** The stages of the loop that hear of a processed command. */
 interface LaterStages {
-  /** The loop may stop while rows are read, and between two pieces. */
+  /** Checked after each wait, because the loop may have stopped meanwhile. */
   readonly phase: LoopPhase;
   readonly due: DueCommands;
   /** Gets events, rejections, and commands that did not fit into the step of another one. */
@@ -134,10 +138,12 @@ export class CommittedCommands {
     return next;
   }
 
-  /** Processes a command now, which spares it a commit. False: it must go through the log. */
+  /**
+   * Answers a command that changes nothing, such as a watch, without writing it to the log. Returns false if it must go through the log.
+   */
   processUnwritten(command: AnyCommand, requestId: number): boolean {
     const { engine, clock, requests } = this.#parts;
-    // Otherwise the state may show what the next leader decides differently.
+    // While replicas run different builds, uncommitted state is not final, and must not be shown.
     if (!this.#stages.outbox.answersEarly) return false;
     const answers = engine.processUnwritten(commandRecordOf(command, requestId, clock.nowMs()));
     for (const answer of answers ?? []) requests.answer(answer.requestId, answer.record, Math.max(0, this.#recordedPosition));
@@ -159,7 +165,9 @@ export class CommittedCommands {
     return undefined;
   }
 
-  /** No caller asks for such a step, so admission does not limit it. */
+  /**
+   * Finishes the step of a follow-up command that has further follow-ups. Admission never sees those, so an endless loop is stopped here.
+   */
   #finishContinued(step: Step, variables: string): void {
     const { next } = this.#stages;
     const bytesBefore = next.records.bytes;
@@ -190,7 +198,7 @@ export class CommittedCommands {
     if (this.#jobNotices.size === 0) return;
     const notices = this.#jobNotices.values();
     this.#jobNotices = new Map();
-    // A notice tells nobody anything: jobs leave in the answer to their activation.
+    // Notices skip the outbox, because they reveal nothing: workers get jobs only in the answer to an activation.
     for (const notice of notices) this.#parts.effects.execute(notice);
   }
 }

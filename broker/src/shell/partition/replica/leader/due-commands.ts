@@ -17,7 +17,7 @@ const DUE_COMMANDS_MAX = 500;
  */
 const WAIT_MS_MAX = 60_000;
 
-/** While starts are held, the due dates are looked at so often, in milliseconds. */
+/** How often to look again while due work cannot start, for lack of room or because its rows were paged out, in milliseconds. */
 const HELD_LOOK_MS = 100;
 
 /** What {@link DueCommands} needs of its partition. */
@@ -47,12 +47,15 @@ export class DueCommands {
   readonly #appended = new Set<AnyRecord>();
   #cancel: Cancel | undefined;
   #timerAtMs = Number.POSITIVE_INFINITY;
-  /** See {@link repeatRequests}. A leader does not know what the one before it has sent. */
+  /** Whether unanswered requests to other partitions must be sent again. It begins true, because the former leader's may have been lost. */
   #isRepeatWanted = true;
-  /** Requests that were sent earlier may be lost, and are repeated now. Undefined: none is. */
+  /** Unanswered requests from before this time count as lost, and are being repeated. Undefined: none does. */
   #lostBeforeMs: number | undefined;
 
-  /** Of due rows that were paged out. Each load is followed by one collection, so that few of them are in memory. */
+  /**
+   * The state of loading due rows that are paged out. Each load is followed by one collection, so few of those rows are in memory at a
+   * time.
+   */
   #rows: 'unread' | 'loading' | 'loaded' = 'unread';
 
   /** `wake` is called when commands may be due. */
@@ -69,7 +72,7 @@ export class DueCommands {
     const isHeld = !engine.state.timeline.isPaused && this.#parts.holdsDueWork?.(engine.state.fleet) === true;
     const next = engine.nextDueAtMs(isHeld);
     if (next === undefined) {
-      // There is no request either.
+      // An unanswered request has a due date for its repetition, so there is none to repeat.
       this.#isRepeatWanted = false;
       return [];
     }

@@ -1,4 +1,7 @@
-/** Carries out what the engine asks for besides records and answers. */
+/**
+ * Carries out the side effects that the engine returns besides records and answers: it wakes waiting workers, sends commands to other
+ * partitions, and updates metrics and warnings. The engine itself is pure.
+ */
 import type { Effect } from '../../../../core/engine/processing/step.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../../../core/protocol/key.ts';
 import type { JobDispatch } from '../jobs/job-dispatch.ts';
@@ -8,7 +11,10 @@ import { ForwardedCommands } from './forwarded-commands.ts';
 
 /** The effects of one leader. */
 export class Effects {
-  /** They end with the leader: the senders hear of the next one, and repeat their commands. */
+  /**
+   * Commands that were passed on to a third partition, kept for resending. They end with this leader: their senders repeat them to the next
+   * one.
+   */
   readonly forwarded: ForwardedCommands;
   readonly #options: OpenPartitionOptions;
   readonly #dispatch: JobDispatch;
@@ -40,7 +46,7 @@ export class Effects {
     this.#dispatch.available(type, count);
   }
 
-  /** See {@link OpenPartitionOptions.isLedHere}. */
+  /** Whether this broker also leads that partition, so that a command for it arrives at once. */
   isLedHere(partitionId: number): boolean {
     return this.#options.isLedHere?.(partitionId) === true;
   }

@@ -1,5 +1,6 @@
 /**
- * The inbox of a partition: commands that wait to be appended, limited by number, bytes and time.
+ * The inbox of a partition: commands that wait to be appended to the log. It applies backpressure by number, by bytes and by the expected
+ * wait. Commands that end work, such as job outcomes, have higher limits and overtake those that begin work when not all fit into a batch.
  */
 import { type AnyCommand, variablesOf } from '../../../../core/protocol/record.ts';
 
@@ -33,13 +34,13 @@ const EXEMPT_FACTOR = 4;
  */
 const BEGINNING_BYTES_MAX = 128 * 1024;
 /**
- * An inbox that was full so long ago, and never empty since, is overloaded; in milliseconds. A long queue helps with a burst, but
- * in an overload it only makes all commands wait.
+ * The inbox counts as overloaded if it became full this long ago and has not been empty since, in milliseconds. A long queue helps with a
+ * burst, but in a lasting overload it only makes all commands wait.
  */
 const OVERLOAD_MS = 1_000;
 /**
- * What may wait then of the commands that begin work, in bytes. It is more than one batch takes, so the inbox does not become
- * empty. It is not much more, because each garbage collection copies what waits.
+ * The most bytes of commands that begin work in an overloaded inbox. It is more than one batch takes, so the inbox does not run empty. It
+ * is not much more, because each garbage collection copies what waits.
  */
 const OVERLOAD_BYTES_MAX = 1.5 * BEGINNING_BYTES_MAX;
 
@@ -55,7 +56,9 @@ export interface WaitingCommand {
   /** Number of the request that waits for the answer; 0 for none. */
   readonly requestId: number;
   readonly bytes: number;
-  /** See `SubmitOptions.exempt`. Also true of a job's report, which must stay in front of its outcome. */
+  /**
+   * Whether it ends work, like a job outcome or a cancellation. Also true of a progress report, which its job's outcome must not overtake.
+   */
   readonly endsWork: boolean;
 }
 
@@ -83,12 +86,12 @@ export class Inbox {
   /** When the inbox was first full since it was empty. */
   #fullSinceMs: number | undefined;
   #isOverloaded = false;
-  /** A command has filled the inbox since it was empty. It also becomes full when its partition slows down. */
+  /** Whether arriving commands have filled the inbox since it was last empty, as opposed to a partition that has merely slowed down. */
   #wasFilled = false;
   /** The limit of the last batch. */
   #batchBytes = 0;
   readonly #pace = new Pace();
-  /** The batches behind which commands still wait: their time, and how many commands had arrived then. */
+  /** For each batch that left commands waiting: its time, and how many commands had arrived by then. That dates the waiting commands. */
   readonly #passed: { readonly atMs: number; readonly arrived: number }[] = [];
 
   get commands(): number {

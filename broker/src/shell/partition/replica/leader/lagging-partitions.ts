@@ -1,6 +1,6 @@
 /**
- * The partitions that are late with the message subscriptions of this one. The report of the cluster names their clusters, and
- * proxies send those no messages.
+ * Tracks the partitions that are late in confirming the message subscriptions of this one. Each cluster regularly reports to the proxies of
+ * its fleet. The report names the clusters of such partitions, and proxies send those no messages, which could miss a subscription.
  */
 
 import { REPORT_INTERVAL_MS } from '../../../../core/engine/fleet/report.ts';
@@ -11,18 +11,20 @@ import type { PartitionLoopParts } from './loop-parts.ts';
 /** After so long, every proxy has read a new report. Milliseconds. */
 export const NOTICE_MS = REPORT_INTERVAL_MS + 200;
 /**
- * So long after the last answer without its subscription is a silent cluster reported although it lacks nothing, in milliseconds.
- * That spares the next answers a new wait. It must end, because over a link that works in one direction both clusters are silent.
+ * How long a silent cluster stays in the report after the last answer that did not wait for it, even if it no longer lacks a subscription.
+ * In milliseconds. That spares the next answers a new wait. It must end, because over a link that works in only one direction, each cluster
+ * would report the other for good.
  */
 const LINGER_MS = 5_000;
 
 interface Lag {
-  /** Since when its cluster is reported without a break. */
+  /** Since when the partition's cluster has been in the report without a break. */
   readonly sinceMs: number;
-  /** By the monotonic clock. */
+  /** See {@link LINGER_MS}. A time of the monotonic clock. */
   readonly lingersUntilMs: number;
   /** It lags until it has confirmed all subscriptions up to this key. */
   lastKey: number;
+  /** It confirms nothing at all, as opposed to confirming slowly. */
   isSilent: boolean;
 }
 
@@ -56,7 +58,10 @@ export class LaggingPartitions {
     if (lag !== undefined) lag.isSilent = false;
   }
 
-  /** Copies that were put off have been opened, with later keys than their originals. */
+  /**
+   * Call it when deferred copies of subscriptions were opened for a cluster. They have higher keys than their originals, and it must
+   * confirm those too.
+   */
   copied(clusterId: number): void {
     for (const lag of this.#ofCluster(clusterId)) lag.lastKey = this.#parts.engine.state.partition.lastKey;
   }
@@ -65,7 +70,9 @@ export class LaggingPartitions {
     return this.#lags.get(id)?.isSilent === true;
   }
 
-  /** Whether the proxies have had the time to learn of it. In the own cluster, the same time lets a partition elect a leader. */
+  /**
+   * Whether the partition has lagged for long enough that all proxies know. For a partition of this cluster, that time covers an election.
+   */
   isKnown(id: number): boolean {
     const lag = this.#lags.get(id);
     return lag !== undefined && this.#nowMs() - lag.sinceMs >= NOTICE_MS;

@@ -1,4 +1,7 @@
-/** The time and the time zone by which a replica processes commands while it leads. */
+/**
+ * The clock and the time zone with which a replica processes commands while it leads. In a cluster, the brokers compare their clocks and
+ * follow the majority. The time never falls behind the newest record of the log, unless the operator passes `--reset-log-time`.
+ */
 import type { Clock } from '../../../platform/clock.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 import { LogClock } from './log-clock.ts';
@@ -42,7 +45,7 @@ export class LeaderTime {
     return time === undefined || (time.isCompared && (isAlone || time.knowsOthers));
   }
 
-  /** Returns the clock for a new leader. `newestRecordMs`: see {@link LogClock}. */
+  /** Returns the clock for a new term as the leader. `newestRecordMs`: the time stamp of the newest record, 0 if there is none. */
   begin(newestRecordMs: number): LogClock {
     const { id: partition, log, onClockMove, resetsLogTime = false } = this.#options;
     this.#mayReset = resetsLogTime;

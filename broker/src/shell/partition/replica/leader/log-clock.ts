@@ -59,7 +59,8 @@ export class LogClock {
       this.#followedMonotonicMs = monotonicMs;
       return systemMs;
     }
-    // `laterMs`, also that of an earlier leader, gets a little ahead of a pinned clock. That must not set the time running.
+    // A test may have frozen the system clock. `laterMs`, of this leader or an earlier one, then gets a few milliseconds ahead of it. That
+    // must not count as a clock that was set back, which would make the time run on.
     if (standsStill && this.#newestMs - systemMs < WARNING_MS_MIN) return this.#newestMs;
     if (this.#isFollowing && this.#newestMs - systemMs >= WARNING_MS_MIN) {
       this.#isFollowing = false;

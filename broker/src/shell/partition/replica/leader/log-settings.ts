@@ -1,4 +1,7 @@
-/** The settings of the engine are records of the log. A leader keeps them in line with those of its broker. */
+/**
+ * Writes the engine's settings to the log, so that every replica and every replay uses the same: the time zone, the limits of an instance,
+ * the feature level, and the "pin", which names the build that all replicas run, or is empty while they differ.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import { LEVELS } from '../../../../core/protocol/levels.ts';
@@ -28,7 +31,10 @@ export class LogSettings {
     this.#time = time;
   }
 
-  /** Time zone, limits and the first feature level are written with the next command. Old data is raised at once. */
+  /**
+   * Brings the log in line with this broker's settings. A change is written with the next command, unless the stored data is below the
+   * lowest supported feature level, or the operator resets the log's time.
+   */
   align(): void {
     const value = this.#configure();
     const { partition: own } = this.#engine.state;
@@ -40,7 +46,10 @@ export class LogSettings {
     for (const command of this.#engine.due(0, REPEATED_MAX, Number.MAX_SAFE_INTEGER)) this.#loop.submitInternal(command);
   }
 
-  /** A pin is written at once, because a rolling update waits for it. Call again: the loop may refuse it. */
+  /**
+   * Writes a new pin without waiting for another command, because a rolling upgrade waits for it. The loop may refuse it, so call this
+   * regularly.
+   */
   writePin(pin: string): void {
     if (this.#nextPin !== undefined || pin === this.#engine.state.partition.configuration.pin) return;
     this.#nextPin = pin;
@@ -51,7 +60,10 @@ export class LogSettings {
     });
   }
 
-  /** Puts the settings in front of the next command. A pin that is on its way does not replace that: commands may be ahead of it. */
+  /**
+   * Makes the loop write the settings before the next command, if they differ. It does so even while {@link writePin} is under way, because
+   * other commands may be ahead of that one in the inbox.
+   */
   #configure(): Value<'PARTITION'> {
     const value = this.#value();
     const { configuration } = this.#engine.state.partition;

@@ -6,7 +6,7 @@ import type { PartitionLoopParts } from './loop-parts.ts';
 
 /** Bytes of events that a loop may write into the reserve. A short loop ends before that. */
 const LOOP_BYTES_MAX = 1024 * 1024;
-/** With more taken flows, counting begins again. */
+/** The most sequence flows that are remembered. Beyond that, counting begins again. */
 const FLOWS_MAX = 10_000;
 const REASON = 'it loops without waiting, and the disk is nearly full: cancel it, or add space and resume it';
 
@@ -20,7 +20,10 @@ export class LoopBrake {
     this.#parts = parts;
   }
 
-  /** Call it for a step that continues another one, and will be continued. `bytes`: of its events. Returns the command that stops it. */
+  /**
+   * Call it after a follow-up command that has produced further ones, which is how an instance runs without waiting. `bytes`: the size of
+   * its events. Returns the command that suspends the instance, if it has looped for too long.
+   */
   afterStep(step: Step, bytes: number): AnyCommand | undefined {
     const { disk, engine } = this.#parts;
     if (disk.refusal(bytes) === undefined || this.#flows.size > FLOWS_MAX) {

@@ -1,4 +1,4 @@
-/** What the loop of a partition works with. */
+/** The dependencies of a leader's loop, which appends, commits and processes commands. All stages of the loop share this object. */
 
 import type { Engine } from '../../../../core/engine/engine.ts';
 import type { FleetState } from '../../../../core/engine/state/fleet.ts';
@@ -36,15 +36,18 @@ export interface PartitionLoopParts {
   monotonicMs(): number;
   readonly random: Random;
   readonly timers: Timers;
+  /** Cuts long work into time slices, between which the event loop runs. */
   readonly pieces: Pieces;
   readonly metrics: Record<string, number>;
-  /** The build of this broker; undefined where all replicas have the same. See `pin.ts`. */
+  /**
+   * The build of this broker. Answers leave before their events are committed only if the log names this build. Undefined: they always do.
+   */
   readonly build?: string | undefined;
-  /** See {@link OpenPartitionOptions.isOnlyPartition}. */
+  /** Whether the broker has no other partition and no cluster, so that a sync may block its thread. Default: false. */
   readonly isOnlyPartition?: (() => boolean) | undefined;
-  /** Default: it has none. */
+  /** Whether the partition has other replicas. Default: false. */
   readonly hasFollowers?: () => boolean;
-  /** See {@link OpenPartitionOptions.fleetLink}. */
+  /** Whether timers and time-outs must wait, because this broker has just started and has not caught up with its fleet. Default: false. */
   readonly holdsDueWork?: ((known: FleetState) => boolean) | undefined;
 }
 

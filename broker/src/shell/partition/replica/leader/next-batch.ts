@@ -21,7 +21,7 @@ const DISK_FULL: Answer = { kind: 'exhausted', reason: DISK_FULL_REASON };
 interface InternalCommand {
   readonly command: AnyCommand;
   readonly isDue: boolean;
-  /** Of a follow-up: the command of its step. A restore keeps it if it keeps that step. */
+  /** For a follow-up command: the position of the command that caused it. A restore keeps both or neither. */
   readonly sourcePosition?: number;
 }
 
@@ -29,7 +29,9 @@ interface InternalCommand {
 export class NextBatch {
   /** Mostly events of commands that are committed already. */
   readonly records: RecordBatch;
-  /** Goes in front of the next command, so a partition without traffic writes nothing. */
+  /**
+   * A command that configures the partition. It is written only in front of the next other command, so an idle partition writes nothing.
+   */
   configuration: AnyCommand | undefined;
   readonly #parts: PartitionLoopParts;
   readonly #due: DueCommands;
@@ -63,7 +65,7 @@ export class NextBatch {
     return this.#appended.length > 0;
   }
 
-  /** `sourcePosition`: see {@link InternalCommand}. */
+  /** Adds a command that nobody waits for. `sourcePosition`: that of the command that caused it, if any. */
   addInternal(command: AnyCommand, sourcePosition = -1): void {
     this.#internal.push({ command, isDue: false, sourcePosition });
   }
@@ -72,12 +74,14 @@ export class NextBatch {
     for (const command of this.#due.collect()) this.#internal.push({ command, isDue: true, sourcePosition: -1 });
   }
 
-  /** See `PartitionLoop.appendBetween`. */
+  /**
+   * Calls `append` after the next batch, for an entry of Raft's own, such as a change of members. It returns whether it took a position.
+   */
   addBetween(append: () => boolean): void {
     this.#betweenBatches.push(append);
   }
 
-  /** Lets those go on who wait for the end of a batch, because none will follow. */
+  /** Calls the functions of {@link addBetween} when the loop has stopped, so that their callers do not wait for good. */
   abandon(): void {
     for (const append of this.#betweenBatches.splice(0)) append();
   }

@@ -1,7 +1,9 @@
 /**
- * Everything that a processed command tells the world: answers, which also carry jobs, and commands for other
- * partitions. They leave at once if every possible successor would process the command alike, and otherwise when its
- * events are committed. See `pin.ts`.
+ * Releases the results of processed commands: answers to callers, including activated jobs, and commands for other partitions.
+ *
+ * Normally they leave before their events are committed. That is safe because after a crash, the next leader processes the command again
+ * with the same result, provided that it runs the same build. The "pin" in the log names the build that all replicas have. While it is not
+ * this broker's build, as in a rolling upgrade, results wait until their events are committed.
  */
 import type { Effect, EngineAnswer, Step } from '../../../../core/engine/processing/step.ts';
 import type { PartitionLoopParts } from './loop-parts.ts';
@@ -10,7 +12,7 @@ import { SubscriptionWait } from './subscription-wait.ts';
 /** The outbox of one leader. What waits for a commit when the leader ends is never seen. */
 export class Outbox {
   readonly #parts: PartitionLoopParts;
-  /** Limited by the events of one batch. */
+  /** Sends the results that wait for a commit. They are at most those of one batch. */
   #held: (() => void)[] = [];
   #committedPin: string;
   readonly #subscriptions: SubscriptionWait;
@@ -37,12 +39,12 @@ export class Outbox {
     return build === undefined || (this.#committedPin === build && engine.state.partition.configuration.pin === build);
   }
 
-  /** See {@link SubscriptionWait.laggingClusters}. */
+  /** Ids of the other clusters that are late in confirming message subscriptions of this partition. */
   laggingClusters(): readonly number[] {
     return this.#subscriptions.laggingClusters();
   }
 
-  /** Must be called with every step. `position`: that of its command. */
+  /** Must be called with the result of every processed command, also if it has no answers. `position`: that of the command. */
   answer(step: Step, position: number): void {
     const opened = this.#subscriptions.processed(step);
     if (step.answers.length === 0) return;

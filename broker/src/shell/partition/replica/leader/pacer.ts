@@ -1,4 +1,7 @@
-/** Decides when the loop of a leader runs, when it appends and processes, and when other work gets a turn. */
+/**
+ * Decides when a leader's loop runs, and which of its steps are due. A turn of the loop appends a batch to the log, commits it, processes
+ * its commands and answers them. The aim is few disk syncs: events wait briefly so that they share the sync of the next command.
+ */
 import type { Cancel } from '../../../platform/timers.ts';
 import type { CommittedCommands } from './committed-commands.ts';
 import type { Inbox } from './inbox.ts';
@@ -80,17 +83,23 @@ export class Pacer {
     return !committed.isEmpty && (phase.isOpen || committed.isAwaited);
   }
 
-  /** The sync of a lone partition may block the thread. Before it, the commands of all connections join the batch. */
+  /**
+   * Whether the loop yields to the event loop before it appends. A broker's only partition may sync on the main thread, so the commands
+   * that have arrived on all connections should join the batch first.
+   */
   get yieldsBeforeAppend(): boolean {
     return this.yieldsAfterAnswers && this.mustAppend;
   }
 
-  /** Other partitions append when the event loop has read all connections, so one round serves all that has arrived. */
+  /**
+   * Whether the loop waits for the end of the event loop's current round before it appends, so that one batch has all that has arrived.
+   * This applies where a broker has several partitions.
+   */
   get collectsBeforeAppend(): boolean {
     return !this.yieldsAfterAnswers && this.mustAppend;
   }
 
-  /** Before such a sync, answers leave. The events are encoded while the clients read them. */
+  /** Whether the loop yields after it has answered, so that the answers leave before the next sync blocks the thread. */
   get yieldsAfterAnswers(): boolean {
     return this.#parts.isOnlyPartition?.() === true;
   }
@@ -106,12 +115,12 @@ export class Pacer {
     while (this.#running !== undefined) await this.#running;
   }
 
-  /** The loop is in front of all steps that somebody may have woken it for. */
+  /** Call it before the steps that {@link wake} may have been called for. Earlier wake-ups then need no further turn. */
   caughtUp(): void {
     this.#isWokenAgain = false;
   }
 
-  /** The loop appends, with the events that have waited. */
+  /** Call it when the loop appends. The batch includes the waiting events, so their timer ends. */
   appending(): void {
     if (typeof this.#eventsWait === 'function') this.#eventsWait();
     this.#eventsWait = undefined;
@@ -122,7 +131,7 @@ export class Pacer {
     this.#commitMs = this.#parts.monotonicMs() - this.#appendedAtMs;
   }
 
-  /** The loop has no work, but may have events left. */
+  /** Call it when the loop goes idle. Starts the timer after which waiting events are committed without a command. */
   resting(): void {
     if (!this.#queues.next.hasEvents) return;
     const waitMs = Math.min(EVENTS_WAIT_MS_MAX, Math.max(EVENTS_WAIT_MS, Math.round(EVENTS_WAIT_COMMITS * this.#commitMs)));

@@ -22,11 +22,16 @@ export class Reads {
   readonly #parts: PartitionLoopParts;
   readonly #stages: Pick<LoopQueues, 'committed' | 'outbox'>;
   readonly #wake: () => void;
-  /** In the order of arrival. The counts below are of the first ones. */
+  /** In the order of arrival. The counts below refer to the front of this queue. */
   #waiting: Read[] = [];
+  /** Reads after whose arrival a majority has confirmed this leader. */
   #confirmed = 0;
-  /** They were confirmed before the turn began, so the commands that followed from earlier answers are in its batch. */
+  /**
+   * Those of them that may be answered in this turn of the loop. They were confirmed before it began, so its batch includes the follow-up
+   * commands of everything that was answered earlier.
+   */
   #due = 0;
+  /** Reads behind the confirmed ones that wait for the confirmation that is under way. */
   #confirming = 0;
 
   constructor(parts: PartitionLoopParts, stages: Pick<LoopQueues, 'committed' | 'outbox'>, wake: () => void) {
@@ -51,7 +56,10 @@ export class Reads {
     this.#waiting.push({ command, requestId });
   }
 
-  /** Only the loop asks for a confirmation, because its heartbeats would end a silence that the loop has announced. */
+  /**
+   * Call it at the start of each turn of the loop. Confirmations begin only here: they send heartbeats, and one that left during long work
+   * would cancel the grace period that the leader has asked its followers for.
+   */
   beginTurn(): void {
     this.#due = this.#confirmed;
     if (this.#confirming > 0 || this.#waiting.length === this.#confirmed) return;

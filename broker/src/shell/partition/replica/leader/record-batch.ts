@@ -6,15 +6,18 @@ import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { markContinued } from '../../../../core/protocol/record-codec.ts';
 import { ENTRY_LENGTH_BYTES, type PackedEntries } from '../../log/batch.ts';
 
-/** A batch with so many encoded records encodes further ones at once. To put that off helps only the answers of a small batch. */
+/**
+ * From this many encoded records on, further ones are encoded at once. Deferring lets answers leave sooner, which matters only in a small
+ * batch.
+ */
 const DEFERRING_RECORDS_MAX = 100;
 
 /** A place in a batch, for {@link RecordBatch.cutTo}. */
 export interface BatchMark {
   readonly bytes: number;
-  /** Of the record behind it. */
+  /** The position of the first record after the mark. */
   readonly position: number;
-  /** Offset of the record in front of it. */
+  /** The byte offset of the last record before the mark. */
   readonly lastStart: number;
 }
 
@@ -26,10 +29,10 @@ export class RecordBatch {
   readonly #writer = new BatchWriter();
   readonly #out = this.#writer.out;
   readonly #frameBytesMax: number;
-  /** The newest records, and the source of each; see {@link add}. */
+  /** The records that are not encoded yet, and for each the `source` that {@link add} got. */
   #unencoded: AnyRecord[] = [];
   #sources: string[] = [];
-  /** Positions of the encoded records. */
+  /** How many log positions the encoded records take. One record can stand for several. */
   #encoded = 0;
   /** Offset of the newest encoded record. */
   #lastStart = 0;
@@ -62,8 +65,8 @@ export class RecordBatch {
   }
 
   /**
-   * Sets the position of a record. The record must be new, because it is changed.
-   * `source`: the variables of the command that it follows from.
+   * Adds a record, and assigns its position in place, so the record must not be shared. `source`: the variables of the command that caused
+   * it, which the encoding can refer to instead of repeating them.
    */
   add(record: AnyRecord, source = ''): void {
     (record as { position: number }).position = this.#nextPosition;
@@ -130,7 +133,7 @@ export class RecordBatch {
     return [...this.#frameEnds, this.mark()].map((end, index, ends) => {
       const start = index === 0 ? undefined : ends[index - 1];
       const firstPosition = start?.position ?? this.#nextPosition - this.#encoded;
-      // The mark may be there from an earlier call, and what was behind it was removed.
+      // The flag is also cleared: an earlier call may have set it, and the following frames may have been cut off since.
       markContinued(this.#out, end.lastStart + ENTRY_LENGTH_BYTES, index < ends.length - 1);
       return { firstPosition, count: end.position - firstPosition, body: this.#out.view(start?.bytes ?? 0, end.bytes) };
     });

@@ -54,7 +54,7 @@ export class Requests {
       signal.removeEventListener('abort', cancel);
       resolve(answer);
     });
-    // A signal that has aborted says so no more.
+    // A signal that is already aborted fires no event.
     if (signal.aborted) cancel();
     else signal.addEventListener('abort', cancel, { once: true });
   }

@@ -1,7 +1,9 @@
 /**
- * Holds the answer to a command until the message subscriptions that it has opened are at the partitions of their messages, or
- * until the proxies know that they are not. Otherwise a message that the caller publishes next could overtake them, and end
- * without a receiver.
+ * Delays the answer to a command until the message subscriptions that it opened have reached the partitions that receive those messages.
+ * Otherwise a message that the caller publishes next could overtake its subscription, and find no receiver.
+ *
+ * A partition that does not confirm in time counts as lagging. In a fleet, the proxies are told to send its cluster no messages, and the
+ * answer leaves as soon as they know.
  */
 
 import type { Step } from '../../../../core/engine/processing/step.ts';
@@ -20,7 +22,9 @@ const TICK_MS = 100;
 type Parts = Pick<PartitionLoopParts, 'engine' | 'timers' | 'effects' | 'metrics' | 'monotonicMs'>;
 
 interface Waiter {
-  /** Of the subscriptions that a partition lacks. An original stands for its copies. */
+  /**
+   * The keys of the subscriptions that are not confirmed yet. A subscription that is copied to other clusters counts once, by its original.
+   */
   readonly keys: Set<number>;
   readonly sinceMs: number;
   readonly answer: () => void;
@@ -30,12 +34,12 @@ const NONE: readonly number[] = [];
 
 export class SubscriptionWait {
   readonly #parts: Parts;
-  /** By the key of a subscription, the oldest first. Limited by the commands of {@link SUBSCRIPTION_WAIT_MS_MAX}. */
+  /** By subscription key, the oldest first. No entry outlasts {@link SUBSCRIPTION_WAIT_MS_MAX}, which bounds the size. */
   readonly #waiters = new Map<number, Waiter>();
   /** When each partition has last confirmed something, by its id. */
   readonly #confirmedMs = new Map<number, number>();
   readonly #lagging: LaggingPartitions;
-  /** The sum of the ticks. A broker that stands still hears nothing and reports nothing, so that time must not count. */
+  /** A clock that advances only with the ticks. While this process is stalled it receives no confirmations, so that time must not count. */
   #nowMs = 0;
   #cancelTick: Cancel | undefined;
 
@@ -52,7 +56,7 @@ export class SubscriptionWait {
 
   /** Must be called with every step. Returns the keys of the subscriptions that its answers must wait for. */
   processed({ records, answers, effects }: Step): readonly number[] {
-    // A copy that is put off has no effect.
+    // Opening a subscription normally has a `send` effect. A copy for another cluster that is deferred has none.
     const mayWait = answers.length > 0 && (effects.length > 0 || this.#parts.engine.state.linkedClusters.all.length > 0);
     if (!mayWait && this.#waiters.size === 0 && this.#lagging.isEmpty) return NONE;
     let opened: number[] | undefined;
@@ -86,12 +90,18 @@ export class SubscriptionWait {
     for (const key of this.#waiters.keys()) this.#settle(key);
   }
 
-  /** A partition that this broker leads has the request in its inbox before any message of the caller. */
+  /**
+   * The partitions that have not confirmed a subscription. One that this broker leads does not count: it has the request in its inbox
+   * before the caller can send a message.
+   */
   #lacking(key: number): readonly number[] {
     return unconfirmedPartitions(this.#parts.engine, key, true).filter((id) => !this.#parts.effects.isLedHere(id));
   }
 
-  /** Answers wait again for a partition that catches up. Otherwise it would lag for as long as instances are created. */
+  /**
+   * Whether an answer must wait for this subscription. It need not if only silent partitions lack it, and the proxies know of them. A
+   * partition that responds again is waited for, or it would never catch up while instances are created.
+   */
   #mustWait(key: number): boolean {
     const ids = this.#lacking(key);
     if (!ids.every((id) => this.#lagging.isSilent(id) && this.#lagging.isKnown(id))) return true;

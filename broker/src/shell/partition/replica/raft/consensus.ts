@@ -1,6 +1,6 @@
 /**
- * Runs `core/raft` for one replica: it gives it time and packets, and writes its entries to the log.
- * See core/raft/README.md for the order in which things must happen.
+ * Connects the pure Raft implementation in `core/raft` to the world, for one replica. It feeds Raft with ticks and packets, and after each
+ * input carries out what Raft asks for (`#pump`): sending packets, writing entries to the log, and applying committed ones.
  */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -55,9 +55,9 @@ export interface ConsensusListener {
   snapshotToSend(): SnapshotState | null;
   /** Puts a received snapshot in the place of log and state. */
   install(snapshot: SnapshotState): Promise<Log | OpenPartitionProblem>;
-  /** See {@link RaftWriterParts.waitsForSpace}. */
+  /** Called when entries or a snapshot begin to wait for disk space, and when they have been stored. */
   waitsForSpace(isWaiting: boolean): void;
-  /** See {@link OpenPartitionOptions.outdated}. It follows {@link failed}. */
+  /** The replica's data does not fit its group: it is an old copy, or from before a restore. Called after {@link failed}. */
   outdated(reason: string): void;
   /** The disk has failed. The replica says nothing more until a restart. */
   failed(reason: string): void;
@@ -286,7 +286,7 @@ export class Consensus implements Replication {
     this.#pump();
   }
 
-  /** See {@link LeaderHandOver.replicaEnded}. */
+  /** The process of another replica has ended. If it led, an election begins without the usual time-out. */
   replicaEnded(id: number): void {
     if (this.#state !== 'open') return;
     this.handOver.replicaEnded(id);
@@ -313,7 +313,9 @@ export class Consensus implements Replication {
     this.#raft.compacted(this.#writer.log.firstPosition - 1);
   }
 
-  /** See {@link CommittedLog.onCommit}. */
+  /**
+   * Calls the listener whenever more is committed, and returns its removal. Unless it `isPatient`, the leader commits events without delay.
+   */
   onCommit(listener: () => void, isPatient: boolean): () => void {
     this.#readers.set(listener, !isPatient);
     return () => this.#readers.delete(listener);

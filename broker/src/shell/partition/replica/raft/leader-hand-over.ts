@@ -24,7 +24,7 @@ export interface OtherReplica {
   readonly isActive: boolean;
   /** It needs a restart. It may still store the log and vote, so Raft does not know it. */
   readonly hasFailed: boolean;
-  /** Its clock or its time zone is not the majority's. */
+  /** Its clock or its time zone differs from the majority's, so it should not lead. */
   readonly isOutvoted?: boolean;
   /** Records that it does not have yet. */
   readonly lagRecords: number;
@@ -56,7 +56,10 @@ export class LeaderHandOver {
   readonly #priority: number;
   #standing: Standing = 'stands';
   #leaderlessTicks = 0;
-  /** Whether it accepts the lead although its clock is wrong, because a leader with another build may need it. See `pin.ts`. */
+  /**
+   * Whether it may lead although its clock is wrong. In a rolling upgrade, it may be the only one with the build that the last commands
+   * need.
+   */
   holdsPin = false;
   /** The replica whose process has ended, and the term that it led. */
   #takeover = { from: 0, term: 0, triesLeft: 0 };
@@ -130,7 +133,10 @@ export class LeaderHandOver {
     node.mayStand = this.#standing === 'stands' && (!waitsForOthers || this.holdsPin);
   }
 
-  /** A replica whose store has failed can still process commands. That is better than a leader that cannot. */
+  /**
+   * Hands over after this replica has failed. If no healthy successor exists, any active voter will do: one whose store has failed can
+   * still process commands.
+   */
   #giveUp(): void {
     const next = this.successors[0] ?? this.others.find(({ isActive, isLearner }) => isActive && !isLearner);
     this.#raft.transferLeadership(next?.id ?? 0);

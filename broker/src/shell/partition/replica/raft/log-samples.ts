@@ -1,4 +1,7 @@
-/** Takes samples of a log, at positions that other replicas choose too, although their logs begin and end elsewhere. */
+/**
+ * Takes checksums of a few batches of a log, to tell whether two replicas without a cluster identity belong to the same cluster. The
+ * samples lie at multiples of powers of two, so that replicas choose common positions although their logs begin and end elsewhere.
+ */
 import { crc32 } from 'node:zlib';
 import { BatchReader } from '../../../../core/protocol/batch-codec.ts';
 import type { Entry } from '../../../../core/raft/types.ts';

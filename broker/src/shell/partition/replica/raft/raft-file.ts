@@ -42,7 +42,7 @@ export interface Origin {
 
 /** The content of the file. */
 export interface RaftRecord {
-  /** Number of this replica in its group; see `replica-id.ts`. */
+  /** The Raft id of this replica. It combines the broker's node id with a number for its disk. */
   readonly id: number;
   readonly hardState: HardState;
   readonly members: Members;

@@ -105,8 +105,8 @@ export class RaftWriter {
     }
     const { file } = this.#parts;
     const known = file.record.hardState;
-    // The commit index is learned again from the others. Only the first one of each term is worth a write: by it,
-    // this replica tells a candidate from another life of the group after a crash.
+    // The commit index is learned again from the others, so only the first commit of each term is worth a write. After a crash, it lets
+    // this replica recognize a candidate whose log stems from a restored or re-created group.
     if (hardState === null) return undefined;
     const isNewTerm = hardState.commitTerm > known.commitTerm && file.record.members.configuration.voters.length > 1;
     if (hardState.term === known.term && hardState.vote === known.vote && !isNewTerm) return undefined;

@@ -16,8 +16,8 @@ export interface PackedRecords extends LogRange {
   /** The batches of the log, for a {@link BatchReader}. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   /**
-   * Where the first record begins. Those before it are only there because others refer to them. The event of a plain run may
-   * begin before {@link firstPosition}.
+   * The offset of the first record in the range. Earlier ones are included only because later ones refer to them. One record can stand for
+   * several positions, so the first may begin before {@link firstPosition}.
    */
   readonly start: number;
 }

@@ -12,7 +12,7 @@ import { FIRST_POSITION } from '../raft/raft-entries.ts';
 import { folderOf, type Origin } from '../raft/raft-file.ts';
 import { type LogAndState, openLogAndState, type ReplicaParts } from '../state/log-and-state.ts';
 
-/** Opens the folder that `SnapshotReceiver` has filled with a new log, and makes them the current ones. */
+/** Opens the received store together with a new, empty log, and makes both the current ones. */
 export async function installSnapshot(
   options: OpenPartitionOptions,
   { file, openStore }: ReplicaParts,

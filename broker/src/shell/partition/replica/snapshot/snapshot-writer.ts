@@ -28,7 +28,7 @@ const PAGES_PER_COMMIT = 1_000;
  * gives a batch to the database, about 1 us for each row.
  */
 const ROWS_PER_COMMIT = 6_000;
-/** The same while rows come and go; see {@link rowsBeforeNextCommit}. */
+/** The upper limit of that number. It rises while rows are added and deleted at the same rate: see {@link rowsBeforeNextCommit}. */
 const ROWS_PER_COMMIT_MAX = 24_000;
 /** Records after which the changed rows are counted again. A count goes through all tables. */
 const POSITIONS_PER_COUNT = 256;
@@ -79,10 +79,10 @@ export class SnapshotWriter {
   /** Until then, the number of batches causes no flush. */
   #unflushedUntilMs = 0;
   #flushedAtMs: number;
-  /** See {@link Log.appendedBytes}: its value when the last flush began, or became due. */
+  /** The total bytes that the log had taken when the last flush began, or became due. */
   #flushedAtBytes = 0;
   #isFlushDue = false;
-  /** See `MemoryAccount.payloadBytes`: its values at the last batch, and at the last one that was flushed. */
+  /** The total bytes of payload that had entered the state at the last batch, and at the last batch that was flushed. */
   readonly #payloadBytes = { taken: 0, flushed: 0 };
   /** The position at which the changed rows were counted last. */
   #countedAt = 0;
@@ -106,10 +106,9 @@ export class SnapshotWriter {
   }
 
   /**
-   * The log has all events up to `position`, and the state is that of `position`. Writes the
-   * changed rows if it is time, or if there are many. Returns whether the partition must let others work
-   * before it goes on: the writer has collected rows, which takes some milliseconds, or more instances come
-   * than it can remove from memory meanwhile.
+   * Call it when the state is that of `position`, and the log has all its events. Begins a batch if it is time, or if many rows have
+   * changed. Returns whether the caller must yield before it goes on: because collecting the rows took some milliseconds, or because
+   * instances arrive faster than they are paged out.
    */
   eventsCommitted(position: number): boolean {
     const { memory } = this.#parts.machine.pages;
@@ -177,7 +176,10 @@ export class SnapshotWriter {
     health.unflushedPayloadBytes = (machine.pages.memory?.payloadBytes ?? 0) - this.#payloadBytes.flushed;
   }
 
-  /** Instances beyond the pages of one batch would be written row by row first, and then again as pages. */
+  /**
+   * Whether enough has changed for an early batch. If more instances awaited paging than one batch takes, they would be written twice: row
+   * by row first, and later as pages.
+   */
   #hasBatch(position: number): boolean {
     return this.#parts.machine.pages.excess >= PAGES_PER_COMMIT || this.#countChangedRows(position) >= this.#rowsPerCommit;
   }

@@ -9,7 +9,7 @@ import { shareMembers } from './shared-members.ts';
 /** The budget is asked whenever this share of it has been loaded. */
 const ASKED_EVERY = 1 / 64;
 
-/** A table whose rows are paged out already is left out. */
+/** Fills the tables of a new state. A table that already begins paged out, with its index built from summaries, is skipped. */
 export async function loadTables(state: State, store: StateStore, options: MemoryOptions | undefined): Promise<Problem | undefined> {
   const pagedTables = new Map(state.pagedTables.map((paged) => [paged.table.id, paged]));
   let previous: object = {};

@@ -48,7 +48,7 @@ export interface ReplicaParts {
   readonly replicate: Replicate;
 }
 
-/** Opens log and state in the folders of an origin. New folders begin behind the origin. */
+/** Opens the log and the store, and loads the state. `origin` names their folders, and the snapshot after which a new log begins. */
 export async function openLogAndState(
   options: OpenPartitionOptions,
   origin: Origin,

@@ -1,6 +1,7 @@
 /**
- * The process instances that wait, as pages in the store. It writes the pages of changed instances,
- * removes them from memory, and brings them back when the engine needs them.
+ * Pages process instances out of memory and back in. A "page" is one row of the store that holds all rows of one waiting instance. Further
+ * tables lead from a key or a job queue to the page. An instance leaves the memory only when the store has its newest page, and returns
+ * when the engine reports that it lacks one of its rows.
  */
 
 import type { InstancePage, PageChange, PageIndex, PageRow } from '../../../../core/engine/state/instance-pages.ts';
@@ -27,13 +28,16 @@ const PAGE_JOBS = 1_002;
 /** What all pages add up to. */
 const PAGE_TOTALS = 1_003;
 
-/** See {@link OpenPartitionOptions.waitingInMemoryMax}. Those that are stored later leave the memory. */
+/** How many waiting instances stay in memory by default. Further ones leave it once their pages are stored. */
 export const WAITING_IN_MEMORY_MAX = 10_000;
-/** Plain runs of so many bytes stay beside that default: paging one out and in costs about a third of its whole work. */
+/**
+ * Plain runs, which are a single job in a compact form, may take this much memory on top of that default. Paging one out and in again costs
+ * about a third of its whole processing.
+ */
 const PLAIN_RUNS_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * From so many times as many new instances on, commands that begin work are refused until some have left the memory. With
- * more of them, a collection of the whole heap stops the broker for longer.
+ * New work is refused while the instances without a page exceed the number that may stay in memory by this factor. With more, a full
+ * garbage collection would stop the broker for too long.
  */
 const REFUSED_FACTOR = 3;
 /** Pages that are written, or removed from memory, before other work gets a turn: about 10 ms. */
@@ -46,9 +50,9 @@ const KEYS_PER_READ = 500;
 const JOBS_PER_READ = 1_000;
 const JOBS_REMEMBERED_MAX = 4 * JOBS_PER_READ;
 
-/** When a step lacks rows that were not foreseen, so many records behind it are looked at again. */
+/** When the engine lacks rows unexpectedly, those of this many following records are loaded along with them. */
 export const RECORDS_AHEAD = 64;
-/** An incident leads to its page, that to its creation, and that to its id. */
+/** Rounds of loading ahead. Loaded rows can lead to further ones: an incident to its page, that to its creation, and that to its run id. */
 const ROUNDS_AHEAD_MAX = 4;
 
 /** Names in the table of totals. */
@@ -84,7 +88,7 @@ export class PageStore {
   readonly #totals: Map<string, number>;
   /** The digest of what was paged out when it was first asked for, and of what has come and gone since. */
   #pagedOutSum: { readonly first: Promise<bigint>; change: bigint } | undefined;
-  /** Instances that were ever paged out. A read that began before the last one is repeated. */
+  /** Counts page-outs. A read during which it has changed is repeated, because it may have returned an outdated page. */
   #pagedOut = 0;
   /** The instances of the jobs that were last read from their queues. They spare the read of a link. */
   #instancesOfJobs = new Map<number, number>();
@@ -136,7 +140,7 @@ export class PageStore {
     return this.#state.pages.withoutPage - this.#uncounted - this.#waitingInMemoryMax;
   }
 
-  /** The plain runs that count against no number of instances. The memory budget applies to them all the same. */
+  /** How many plain runs do not count towards the limit of instances in memory. The memory budget still applies to them. */
   get #uncounted(): number {
     const { plainRuns, pages } = this.#state;
     if (plainRuns.size === 0) return 0;
@@ -157,8 +161,8 @@ export class PageStore {
   }
 
   /**
-   * Turns instances that have changed into pages: all that had one, and at most `max` others. These are not
-   * new any more, so their keys go up to `lastKey`, or there are too many in memory.
+   * Returns the pages for the next batch of the store: of all changed instances that already have one, and of at most `max` others. The
+   * others are old ones with keys up to `lastKey`, or the newest if memory is short.
    */
   take(max: number, lastKey: number): PageChange[] {
     const { pages, partition } = this.#state;
@@ -224,8 +228,8 @@ export class PageStore {
   }
 
   /**
-   * Brings into memory what a step lacks. Nothing may be processed meanwhile. What the store does not have
-   * either does not exist. Of large pages only the first are read, and the step asks again if it needs the others.
+   * Loads the rows that the engine lacks. Nothing may be processed meanwhile. A key that the store lacks too is noted as nonexistent. If
+   * pages are large, only the first ones are read, and the engine asks again for the others.
    */
   async load({ keys, queues, rows }: MissingRows): Promise<Problem | undefined> {
     const problem = rows.length === 0 ? undefined : await this.rows.load(rows);
@@ -326,7 +330,7 @@ export class PageStore {
 
   #count({ processDefinitionKey, jobs }: PageIndex, by: number, counted: Set<string>): void {
     const names = [`${INSTANCES}${processDefinitionKey}`];
-    // A lane counts its jobs itself. A total would be one more row for each key of a limit.
+    // A lane, the queue for one key of a job limit, counts its jobs itself. A total would cost one more row for each such key.
     for (const { queue } of jobs) if (!isLane(queue)) names.push(`${JOBS}${queue}`);
     for (const name of names) {
       this.#totals.set(name, (this.#totals.get(name) ?? 0) + by);

@@ -1,4 +1,7 @@
-/** Removes erased bytes from the log and the store of one replica. Each replica does it by itself, also while its partition is idle. */
+/**
+ * After an operator has erased data, removes its bytes from the files of one replica: it compacts the store, and cuts the log at the
+ * erasure. Each replica does that by itself, also while its partition is idle.
+ */
 
 import type { Log } from '../../log/log.ts';
 import { diskFailure } from '../../log/problem.ts';
@@ -25,7 +28,7 @@ export interface PurgeParts {
 
 export class Purge {
   readonly #parts: PurgeParts;
-  /** Up to which erasure both are purged. Undefined until there is one. */
+  /** The position of the last erasure of which both log and store are purged. Undefined until it was read from the disk. */
   #position: number | undefined;
   /** The same for the store, which does not wait for the retentions on the log. */
   #storePosition = 0;
@@ -38,7 +41,7 @@ export class Purge {
     this.#parts = parts;
   }
 
-  /** The store has a state in which the erasure at this position is due. Begins its purge, unless that runs or is done. */
+  /** Call it when the store has a state without the data of the erasure at this position. Begins the purge, unless it runs or is done. */
   look(position: number): void {
     const { options, log } = this.#parts;
     const { clock } = options.platform;

@@ -1,4 +1,7 @@
-/** Finds the objects of the codec that a state refers to. It reads every row, so a new table or field needs no change here. */
+/**
+ * The SDKs' codec puts large payloads into an object store, and leaves references in variables. This file finds the ids that a partition's
+ * state still refers to, so that a sweep can delete the other objects. It searches every row, so a new table or field needs no change here.
+ */
 
 import { objectIdsIn } from '../../../../core/engine/processing/object-references.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
@@ -56,7 +59,7 @@ export async function referencedObjects(state: State, store: Pick<PageStore, 'sc
 }
 
 function visitIds(value: unknown, visit: (id: string) => void): void {
-  // A part of a string would keep the whole text in memory.
+  // The id is copied, because V8 would keep the whole string in memory for a slice of it.
   if (typeof value === 'string' || value instanceof Uint8Array)
     for (const id of objectIdsIn(value)) visit(Buffer.from(id, 'hex').toString('hex'));
   else if (typeof value === 'object' && value !== null) for (const member of Object.values(value)) visitIds(member, visit);

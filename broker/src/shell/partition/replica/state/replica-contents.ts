@@ -84,8 +84,8 @@ export class ReplicaContents {
   }
 
   /**
-   * Runs something that needs the contents as they are, behind what was asked for before. After a fault, nothing
-   * runs any more: the state may lack a part of an entry, and must not be stored with later ones.
+   * Queues a task that needs log, store and state to itself. "In turn" in this file means inside such a task. After a fault, no task runs
+   * any more: the state may have only a part of an entry, and must not be stored.
    */
   inTurn(run: () => Promise<void>): void {
     this.#queue = this.#queue
@@ -100,7 +100,10 @@ export class ReplicaContents {
     return this.#queue.then(read);
   }
 
-  /** The state is that of `position`, and everything in it is committed. Returns whether that took some milliseconds. */
+  /**
+   * Call it when the state is that of `position` and all of it is committed, so that it may be stored. Returns whether the caller should
+   * {@link pause}.
+   */
   stateCommitted(position: number): boolean {
     return this.#snapshots.eventsCommitted(position);
   }

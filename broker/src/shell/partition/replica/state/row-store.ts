@@ -1,4 +1,4 @@
-/** Moves the rows of `State.pagedTables` between the memory and their tables in the store. */
+/** Pages single rows out of memory and back in, for the tables that belong to no process instance's page, such as messages and timers. */
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
 import type { TableKeys } from '../../../../core/engine/state/residency.ts';
 import type { State } from '../../../../core/engine/state/state.ts';

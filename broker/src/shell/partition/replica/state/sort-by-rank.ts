@@ -1,4 +1,7 @@
-/** A radix sort. For a million entries, it takes a tenth of the time of a sort that compares them. */
+/**
+ * Sorts keys by a number, their rank, to build the in-memory index of a large table at a start. It is a radix sort: for a million entries,
+ * it takes a tenth of the time of a comparison sort.
+ */
 import { turn } from '../../../platform/event-loop.ts';
 import type { Columns } from './summary.ts';
 
@@ -20,7 +23,9 @@ export async function sortByRank(entries: Columns, spare: Columns): Promise<Colu
   return from;
 }
 
-/** `lowest` is at most 0: a difference to another rank may be rounded. */
+/**
+ * Finds the range of the ranks. `lowest` is at most 0, so that subtracting it from a large rank is exact unless there are negative ranks.
+ */
 function survey(ranks: Float64Array): { readonly lowest: number; readonly highest: number; readonly isSorted: boolean } {
   let lowest = 0;
   let highest = Number.NEGATIVE_INFINITY;

@@ -23,7 +23,7 @@ export function addDigests(...digests: readonly bigint[]): bigint {
   );
 }
 
-/** Returns the digest of some rows. A run has the same in both of its forms. */
+/** Returns the digest of some rows. A run may be stored as one compact row or as a full instance, and has the same digest either way. */
 export function digestOfRows(rows: readonly TableRow[]): bigint {
   return addDigests(rows.flatMap(expandRow).reduce((sum, { table, key, row }) => sum + digestOfRow(table, key, row), NO_ROWS));
 }

@@ -66,7 +66,10 @@ export class StateMachine {
   #appliedPosition: number;
   #lastTimestampMs = 0;
   #hasSeenCommand = false;
-  /** It goes on across entries, because small ones may follow each other without a turn. */
+  /**
+   * Records since the clock was last checked. The count continues across entries, because many small ones may follow each other without a
+   * pause.
+   */
   #recordsSinceLook = 0;
 
   private constructor(engine: Engine, pages: PageStore, summaries: SummaryStore, position: number) {
@@ -79,8 +82,8 @@ export class StateMachine {
   }
 
   /**
-   * Loads the state that the store has. Process instances that wait are loaded when they are needed.
-   * `waitingInMemoryMax`: see {@link OpenPartitionOptions}. Without `options`, all other rows are in memory.
+   * Loads the state from the store. Waiting process instances stay there until they are needed, and at most `waitingInMemoryMax` of them
+   * are kept in memory later. Without `options`, all other rows are loaded.
    */
   static async load(
     config: EngineConfig,
@@ -197,8 +200,8 @@ export class StateMachine {
   }
 
   /**
-   * All events are decoded first, so that few reads bring all their pages. Pieces are as long as those of a leader: with
-   * shorter ones, a follower beside busy leaders would fall behind.
+   * Applies the events of a batch. All are decoded first, so that a few reads can load all the paged-out rows that they need. The time
+   * slices (`pieces`) are as long as a leader's: with shorter ones, a follower that shares its thread with busy leaders would fall behind.
    */
   async #applyBatch(bytes: Uint8Array, pieces: Pieces): Promise<void> {
     const events: AnyRecord[] = [];

@@ -1,4 +1,7 @@
-/** Keeps the summaries of `State.summarizedTables` in the store, in the same batches as their rows, and starts a state from them. */
+/**
+ * Maintains the summaries in the store. A summary is one row that holds the in-memory index entries for a block of a large table's rows, so
+ * that a start can build the index without reading the table. Summaries are written in the same batch as their rows.
+ */
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
 import { rowBytes } from '../../../../core/engine/state/row-bytes.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
@@ -18,10 +21,13 @@ const STAMP = { table: SUMMARIES, key: 0 };
 const VERSION = 2;
 /** Rows, new or kept, whose summaries are changed before other work gets a turn: some milliseconds. */
 const ROWS_PER_TURN = 2_000;
-/** What a summary counts for the rows that it keeps. */
+/** The work of rewriting one summary, in rows. It counts towards {@link ROWS_PER_TURN}. */
 const ROWS_PER_SUMMARY = 20;
 
-/** Each batch has it. So summaries that another build has written, or has not kept up to date, are never used. */
+/**
+ * Written with every batch. Summaries are trusted only if it has this build's version and the store's position, so those that another build
+ * has written, or has left outdated, are never used.
+ */
 interface Stamp {
   readonly version: number;
   readonly position: number;
@@ -78,7 +84,7 @@ export class SummaryStore {
     return { ...batch, changes: changes.concat(added, { ...STAMP, row: { version: VERSION, position } satisfies Stamp }) };
   }
 
-  /** Reads all rows of a table, and returns their summaries by block. Null replaces one that is left from former times. */
+  /** Reads all rows of a table, and returns their summaries by block. Null deletes the outdated summary of a block that is now empty. */
   async #summarize(paged: PagedRows<number>): Promise<Map<number, Summary | null> | Problem> {
     const { id, name } = paged.table;
     const summaries = new Map<number, Summary | null>();

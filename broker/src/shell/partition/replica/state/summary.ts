@@ -1,16 +1,19 @@
 /**
- * A summary has what stays in memory of the paged-out rows of one block of keys. So a start reads one row for a whole block, and
- * decodes none of them. It is derived from the rows, and is no part of the state.
+ * The format of summaries, which let a broker start without reading its large tables.
+ *
+ * For paged-out rows, memory keeps only sorted sets of keys, each ordered by a number called the rank, such as a due date or the hash of an
+ * id. A summary holds those entries for one block of consecutive keys, so a start reads one row per block. Summaries are derived from the
+ * rows, and are no part of the state.
  */
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 
-/** Counters of a block: about 150 runs. A change of one row rewrites its whole summary, which has 22 bytes for an id. */
+/** Keys in a block: about 150 runs. A change of one row rewrites its block's whole summary, which takes 22 bytes for each run id. */
 const BLOCK_KEYS = 1_024;
 const OFFSET_BYTES = 2;
 const NO_BYTES = Buffer.alloc(0);
 
-/** The number of one of `PagedRows.sets`, or a tenant. */
+/** The index of one of the table's sorted sets, or a tenant id. A tenant's list has no ranks, and only serves to count its rows. */
 type ListName = number | string;
 
 export interface Summary {
