@@ -51,12 +51,12 @@ const ORIGINALS = 1_000;
 const IN_FLIGHT = 64;
 const WARM_UP_INSTANCES = 5_000;
 /**
- * Each query is first asked so often, and the web page opened so often, without a measurement: a new broker and a
+ * Each query is first sent so often, and the web page opened so often, without a measurement: a new broker and a
  * new browser compile their code meanwhile.
  */
 const WARM_UP_QUERIES = 50;
 const WARM_UP_VIEWS = 3;
-/** Each query is asked so often. */
+/** Each query is sent so often. */
 const QUERIES = 200;
 /** The web page is opened so often. */
 const VIEWS = 30;

@@ -3,7 +3,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { NoConnection } from './api.ts';
 import { bulkChangesUnderWay, changes } from './connection.ts';
 
-/** Shortest time from one answer to the next query, ms. A slow query is asked less often. */
+/** Shortest time from one answer to the next query, ms. A slow query is sent less often. */
 const PAUSE_MIN_MS = 500;
 /** Part of the time that a query may take from the broker: 1 of 3. */
 const PAUSE_FACTOR = 2;

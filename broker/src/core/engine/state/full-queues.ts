@@ -5,7 +5,7 @@ import { DueIndex } from './heap.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
-/** Time between two queries whether a queue is still full, in milliseconds. */
+/** Time between two checks of whether a queue is still full, in milliseconds. */
 const CHECK_MS = 2_000;
 
 /** A message by its name and correlation key, or a signal by its name. */

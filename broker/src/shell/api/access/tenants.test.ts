@@ -119,7 +119,7 @@ test('no search shows anything of another tenant', async () => {
       (await Promise.all(paths.map((one) => answerTo(name, method, one)))).some(({ status, text }) => status === 200 && !EMPTY.test(text));
     expect([id, await hasContent('red'), await hasContent('blue')]).toEqual([id, true, false]);
   }
-  // The web page asks several queries at once.
+  // The web page sends several queries at once.
   const several = async (name: string): Promise<string> => {
     const headers = { authorization: `Basic ${btoa(`${name}:secret`)}`, 'content-type': 'application/json' };
     const queries = ['processInstances', 'variables', 'messages'].map((collection) => ({ kind: 'search', name: collection }));

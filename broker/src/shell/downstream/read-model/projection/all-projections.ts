@@ -21,7 +21,7 @@ import { plainRuns } from './plain-runs.ts';
 import type { Project, Projection } from './projection.ts';
 import { foundRunStates, runStates } from './run-states.ts';
 import { runBegan, runBlocked, runCanceled, runCompleted, runDelayed, runs } from './runs.ts';
-import { heldCommands, suspensions } from './suspensions.ts';
+import { deferredCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
 import { timeEvents } from './time-events.ts';
 
@@ -50,7 +50,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   TIMER: timers,
   SUSPENSION: suspensions,
   INSTANCE_SUSPENSION: suspensions,
-  HELD_COMMAND: heldCommands,
+  HELD_COMMAND: deferredCommands,
   MESSAGE: messages,
   PROCESS_MESSAGE_SUBSCRIPTION: subscriptions,
   MESSAGE_START_EVENT_SUBSCRIPTION: startSubscriptions,

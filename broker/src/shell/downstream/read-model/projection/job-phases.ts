@@ -54,7 +54,7 @@ export function runEnded(outcome: (typeof RUN_ENDS)[number]): (tables: Tables, r
 }
 
 /** A suspended instance has taken a result or an error for later. Must come before the record changes the job. */
-export function outcomeHeld(tables: Tables, { position, value, timestampMs }: RecordOf<'HELD_COMMAND'>): void {
+export function outcomeDeferred(tables: Tables, { position, value, timestampMs }: RecordOf<'HELD_COMMAND'>): void {
   const key = value.targetKey;
   phaseEnded(tables, { key, position, value, timestampMs }, 'RUNNING', [null, tables.jobs.written(key)?.['worker'] ?? null, null, null]);
 }

@@ -6,7 +6,7 @@ import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { SUSPENSION_KINDS } from '../../../../core/protocol/values/suspension.ts';
 import { HAS_SUSPENSIONS, remember } from '../meta.ts';
 import { change } from '../statements.ts';
-import { outcomeHeld } from './job-phases.ts';
+import { outcomeDeferred } from './job-phases.ts';
 import type { Projection } from './projection.ts';
 import { keyOrNull, type Tables, textOrNull } from './tables.ts';
 
@@ -80,11 +80,11 @@ export const suspensions = {
   RESUMED: (tables: Tables, record: Record): void => end(tables, record, textOrNull(record.value.actor)),
 };
 
-/** A held outcome ends the lease of its job, which stays open. With a deadline, it would count as running until the resume. */
-export const heldCommands: Projection<'HELD_COMMAND'> = {
+/** A deferred outcome ends the lease of its job, which stays open. With a deadline, it would count as running until the resume. */
+export const deferredCommands: Projection<'HELD_COMMAND'> = {
   HELD(tables, record) {
     if (record.value.kind !== 'OUTCOME') return;
-    outcomeHeld(tables, record);
+    outcomeDeferred(tables, record);
     tables.jobs.change(record.value.targetKey, { deadline: null });
   },
 };

@@ -106,7 +106,7 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
     return new Promise((resolve) => this.#ask(resolve));
   }
 
-  /** Sends new credits with their query, so that a foreign cluster is polled once. Asks unless a query above `after` has been asked. */
+  /** Sends new credits with their query, so that a foreign cluster is polled once. Asks unless a query above `after` has been sent. */
   flush(after: number): void {
     if (this.openCredits > 0 && Math.max(this.lastAnswer, this.#queries.at(-1)?.number ?? 0) <= after && this.isUsable) this.#ask();
     const { credits, query } = this.#unsent;

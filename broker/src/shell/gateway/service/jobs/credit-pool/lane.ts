@@ -29,7 +29,7 @@ export interface LaneHost {
   hasRivals(): boolean;
 }
 
-/** The query whether the target has jobs for all reserved credits. */
+/** The query that asks whether the target has jobs for all reserved credits. */
 interface Probe {
   readonly startedMs: number;
   missing: number;
