@@ -24,7 +24,7 @@ const PACKAGES = ['celery[redis]==5.7.0', 'django==5.2.20', 'django-tasks==0.12.
 const SDK_PACKAGES = ['grpcio', 'protobuf'];
 /** The first requests and jobs are not timed: programs start, and connect. */
 const WARM_UP_SHARE = 0.2;
-const LOOK_MS = 5;
+const POLL_MS = 5;
 /** Longest time for a drain, in milliseconds. A lost job would keep it waiting for ever. */
 const DRAIN_MS_MAX = 300_000;
 
@@ -120,7 +120,7 @@ async function fill(port: number): Promise<number[]> {
 async function drain(worker: ChildProcess): Promise<object> {
   const endMs = performance.now() + DRAIN_MS_MAX;
   const afterJobs = async (count: number) => {
-    for (; statSync(doneFile).size < count; await wait(LOOK_MS)) if (performance.now() > endMs) throw new Error('jobs are missing');
+    for (; statSync(doneFile).size < count; await wait(POLL_MS)) if (performance.now() > endMs) throw new Error('jobs are missing');
     const cpu = { workerCpuMicros: cpuMicros(worker), queueCpuMicros: queue.cpuMicros(), databaseCpuMicros: database.cpuMicros() };
     const others =
       machineMicros() - Object.values(cpu).reduce((sum, one) => sum + one, process.cpuUsage().user + process.cpuUsage().system);

@@ -73,8 +73,8 @@ const messageWait: Driver = ([commands], loop) => {
 };
 
 /** The clusters are asked so often, and with this pause in ms, whether their instances have ended. */
-const LOOKS_MAX = 200;
-const LOOK_MS = 50;
+const POLLS_MAX = 200;
+const POLL_MS = 50;
 
 /** A message is confirmed before it has reached an instance in another cluster, and that work must count, too. */
 async function allEnded(connection: BareConnection): Promise<void> {
@@ -84,8 +84,8 @@ async function allEnded(connection: BareConnection): Promise<void> {
     );
     const running = reports.map(({ left }) => left?.instances);
     if (running.length > 0 && running.every((count) => count === 0n)) return;
-    if (look === LOOKS_MAX) throw new Error(`Expected all instances to end, but the clusters still have [${running.join()}]`);
-    await wait(LOOK_MS);
+    if (look === POLLS_MAX) throw new Error(`Expected all instances to end, but the clusters still have [${running.join()}]`);
+    await wait(POLL_MS);
   }
 }
 

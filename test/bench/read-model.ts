@@ -61,9 +61,9 @@ const QUERIES = 200;
 /** The web page is opened so often. */
 const VIEWS = 30;
 /** Time between two looks for a new instance, ms. */
-const LOOK_MS = 25;
+const POLL_MS = 25;
 /** One of so many new instances is looked for. */
-const LOOK_EVERY = 50;
+const POLL_EVERY = 50;
 
 function quantiles(values: readonly number[]): { readonly p50: number; readonly p99: number } {
   const sorted = [...values].sort((left, right) => left - right);
@@ -141,12 +141,12 @@ function measureFreshness(): Promise<void> {
     const took: number[] = [];
     const look = async (key: string): Promise<void> => {
       const writtenMs = performance.now();
-      while ((await fetch(`${rest}/process-instances/${key}`)).status !== 200) await wait(LOOK_MS);
+      while ((await fetch(`${rest}/process-instances/${key}`)).status !== 200) await wait(POLL_MS);
       took.push(performance.now() - writtenMs);
     };
     let created = 0;
     const rate = await load.runAt(Number(flags.rate), Number(flags.rate) * Number(flags.seconds), (key) =>
-      created++ % LOOK_EVERY === 0 ? look(key) : undefined,
+      created++ % POLL_EVERY === 0 ? look(key) : undefined,
     );
     console.log(JSON.stringify({ instancesPerSecond: Math.round(rate), visibleAfterMs: quantiles(took), watched: took.length }));
     await load.close();

@@ -26,7 +26,7 @@ import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 const WARM_UP_MS = 2_000;
 /** Jobs that are completed before the measurement starts. */
 const WARM_UP_JOBS = 8_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const PAYLOAD_BYTES = 460;
 /** Instances in one call, and calls at the same time, while the waiting jobs are created. */
 const CREATE_BATCH = 100;
@@ -76,7 +76,7 @@ async function measure(name: string, address: string, max: string, gateway: Chil
   const beganMs = performance.now();
   let first = await figuresOf(program);
   while (performance.now() - beganMs < WARM_UP_MS || first.completed === 0) {
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
     first = await figuresOf(program);
     if (Number.isFinite(jobs) && first.completed >= WARM_UP_JOBS) break;
   }
@@ -84,7 +84,7 @@ async function measure(name: string, address: string, max: string, gateway: Chil
   let last = first;
   let after = before;
   while (after.atMs - before.atMs < Number(flags.seconds) * 1_000 && last.completed < jobs * 0.95) {
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
     last = await figuresOf(program);
     after = { atMs: performance.now(), worker: cpuMicros(program), gateway: cpuMicros(gateway) };
   }

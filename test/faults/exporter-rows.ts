@@ -10,7 +10,7 @@ import { nextLeader, type Row, THREE } from './row.ts';
 const DOWN_MS = 10_000;
 /** Longest time in which the exporter gets all that it has missed, in milliseconds, and the time between looks. */
 const BEHIND_MS_MAX = 60_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 const module = fileURLToPath(new URL('noting-exporter.mjs', import.meta.url));
 
@@ -40,10 +40,10 @@ export const exporterRows: readonly Row[] = [
 /** Resolves when the exporter whose target was down has all records that the other one has now. */
 export async function gotTheSame(cluster: TestCluster, partition: number): Promise<void> {
   const expected = positionsOf(cluster, 'steady', partition);
-  for (let waitedMs = 0; waitedMs < BEHIND_MS_MAX; waitedMs += LOOK_MS) {
+  for (let waitedMs = 0; waitedMs < BEHIND_MS_MAX; waitedMs += POLL_MS) {
     const found = positionsOf(cluster, 'unsteady', partition);
     if (expected.size > 0 && [...expected].every((position) => found.has(position))) return;
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
   }
   throw new Error(
     `Expected that both exporters get the same records of partition ${partition}, but one lacks some after ${BEHIND_MS_MAX} ms`,

@@ -19,7 +19,7 @@ const TAKE_OVER_MS_MAX = 30_000;
 /** Load before each fault, how much longer at most, and the time between two readings of the lag. In milliseconds. */
 const LOAD_MS = 4_000;
 const RANDOM_MS_MAX = 1_000;
-const LAG_LOOK_MS = 100;
+const LAG_POLL_MS = 100;
 /** Instances, and messages, that wait during a planned promotion. */
 const WAITING = 20;
 
@@ -136,7 +136,7 @@ async function destroyUnderLoad({ cluster, standby, before, after, destroy }: Di
     await standby.start();
     await standby.caughtUp();
     let lagMs = 0;
-    for (const endMs = performance.now() + LOAD_MS + Math.random() * RANDOM_MS_MAX; performance.now() < endMs; await pause(LAG_LOOK_MS))
+    for (const endMs = performance.now() + LOAD_MS + Math.random() * RANDOM_MS_MAX; performance.now() < endMs; await pause(LAG_POLL_MS))
       lagMs = Math.max(lagMs, (await standby.status())?.lagMs ?? Number.NaN);
     const rate = Math.round((1000 * load.acknowledged) / (performance.now() - startMs));
     load.disksAreLost();

@@ -6,11 +6,11 @@ import type { ClientCommand } from './client-command.ts';
 import { print, printError, printResult } from './output.ts';
 
 /** Time between two looks, in milliseconds. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** The command stops waiting after so many looks without progress. */
-const IDLE_LOOKS_MAX = 120;
+const IDLE_POLLS_MAX = 120;
 /** From so many on, it says what it waits for. */
-const QUIET_LOOKS = 6;
+const QUIET_POLLS = 6;
 
 export const removePartitionsCommand: ClientCommand = {
   name: 'remove-partitions',
@@ -44,17 +44,17 @@ export function describeRemoval(removal: PartitionRemoval | undefined): readonly
 async function watch(client: Client, begun: PartitionRemoval, show: (line: string) => void): Promise<PartitionRemoval | undefined> {
   let removal: PartitionRemoval | undefined = begun;
   let details: readonly string[] = [];
-  for (let [idleLooks, shown] = [0, '']; removal !== undefined && idleLooks < IDLE_LOOKS_MAX; idleLooks++) {
+  for (let [idlePolls, shown] = [0, '']; removal !== undefined && idlePolls < IDLE_POLLS_MAX; idlePolls++) {
     if (headOf(removal) !== shown) {
-      [idleLooks, shown] = [0, headOf(removal)];
+      [idlePolls, shown] = [0, headOf(removal)];
       show(shown);
     }
     if (removal.drained || removal.blocked) break;
-    if (idleLooks >= QUIET_LOOKS) {
+    if (idlePolls >= QUIET_POLLS) {
       for (const line of detailsOf(removal)) if (!details.includes(line)) show(line);
       details = detailsOf(removal);
     }
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
     try {
       removal = await client.partitionRemoval();
     } catch (error) {

@@ -5,8 +5,8 @@ import type { PlacedPartition } from '../shell/gateway/service/admin/replica-pla
 import { withClient } from './with-client.ts';
 
 /** Looks at a partition until all its replicas were seen at one position, and the time between them, in ms. */
-const LOOKS_MAX = 20;
-const LOOK_MS = 250;
+const POLLS_MAX = 20;
+const POLL_MS = 250;
 /** Longest calculation of the hash of one state. It reads all rows. */
 const HASH_DEADLINE: Duration = '5m';
 
@@ -42,8 +42,8 @@ export async function compareReplicas(
   // While commands arrive, the replicas are at the same position one after the other.
   const seen = new Map<string, Map<number, string>>();
   const positions = new Map(nodeIds.map((nodeId) => [nodeId, new Set<number>()]));
-  for (let look = 0; look < LOOKS_MAX; look++) {
-    if (look > 0) await pause(LOOK_MS);
+  for (let look = 0; look < POLLS_MAX; look++) {
+    if (look > 0) await pause(POLL_MS);
     const states = await Promise.all(nodeIds.map(async (nodeId) => ({ nodeId, ...(await ask(nodeId).catch(problemOf)) })));
     for (const state of states) {
       if ('problem' in state) return { partitionId, position: undefined, differing: [], unanswered: state };

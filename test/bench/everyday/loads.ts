@@ -7,10 +7,10 @@ import { ClosedLoop } from '../load/closed-loop.ts';
 import { drain, fill, type Kind, large, small, startDraining, wide } from './backlog.ts';
 import type { Added, Payload, Queues } from './queues.ts';
 
-/** Servers are quiet when they use at most `QUIET_MICROS_MAX` of processor time in `LOOK_MS`. */
+/** Servers are quiet when they use at most `QUIET_MICROS_MAX` of processor time in `POLL_MS`. */
 const QUIET_MICROS_MAX = 30_000;
-const LOOK_MS = 300;
-const LOOKS_MAX = 100;
+const POLL_MS = 300;
+const POLLS_MAX = 100;
 /** Wait before a job that overload has refused is added again, in milliseconds. */
 const REFUSED_MS = 20;
 
@@ -22,9 +22,9 @@ export async function measure({ cpuMicros }: Queues, count: number, work: () => 
   const before = { server: cpuMicros(), own: process.cpuUsage(), atMs: performance.now() };
   await work();
   const perSecond = (1000 * count) / (performance.now() - before.atMs);
-  for (let look = 0; look < LOOKS_MAX; look++) {
+  for (let look = 0; look < POLLS_MAX; look++) {
     const last = cpuMicros();
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
     if (cpuMicros() - last <= QUIET_MICROS_MAX) break;
   }
   const server = cpuMicros() - before.server;

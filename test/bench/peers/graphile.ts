@@ -13,7 +13,7 @@ const VERSION = '0.18.1';
 /** The settings of https://worker.graphile.org/docs/performance. A worker then locks 500 jobs ahead. */
 const BATCHED = { maxPoolSize: 25, localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 };
 const OPEN_JOB = 'SELECT 1 FROM graphile_worker.jobs WHERE task_identifier = $1 LIMIT 1';
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 /** What is used of the package `graphile-worker`. */
 interface Sdk {
@@ -64,7 +64,7 @@ export async function startGraphileQueues(folder: string, { isBatched }: { reado
       const runner = await sdk.run({ ...options, concurrency, taskList, parsedCronItems: [] });
       return async () => {
         // Its workers do not wait for their completions. The time limit of the load ends this loop.
-        while ((await client.withPgClient((one) => one.query(OPEN_JOB, [identifier]))).rows.length > 0) await wait(LOOK_MS);
+        while ((await client.withPgClient((one) => one.query(OPEN_JOB, [identifier]))).rows.length > 0) await wait(POLL_MS);
         await runner.stop();
       };
     },

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 
 /** Longest wait for the first completed job. Milliseconds. */
 const START_MS_MAX = 60_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const PAYLOAD_BYTES = 460;
 
 const payload = JSON.stringify({ do: 'complete', fill: 'x'.repeat(PAYLOAD_BYTES - '{"do":"complete","fill":""}'.length) });
@@ -61,7 +61,7 @@ export async function startClient(command: string, { max, rate }: Load): Promise
       client.stop();
       throw new Error(`Expected '${command}' to complete a job, but it did not`);
     }
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
   }
   return client;
 }

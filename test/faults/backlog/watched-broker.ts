@@ -5,9 +5,9 @@ import { type Client, createClient } from '@millrace/client';
 import { type BrokerProcess, startServer } from '../../support/broker-process.ts';
 
 const MIB = 1024 * 1024;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /** A search costs the broker time, so the pause grows to this share of the wait. */
-const LOOK_SHARE = 1 / 20;
+const POLL_SHARE = 1 / 20;
 const PROGRESS_MS = 60_000;
 /** A start or a count that stands still for so long has failed, in milliseconds. The history can be minutes behind. */
 const STALL_MS_MAX = 300_000;
@@ -61,7 +61,7 @@ export class WatchedBroker {
       const end = this.process.child.exitCode ?? this.process.child.signalCode;
       if (end !== null) throw new Error(`Expected ${wanted} ${what}, but the broker ended with ${end} at ${now}`);
       if (performance.now() - changedMs > STALL_MS_MAX) throw new Error(`Expected ${wanted} ${what}, but they stay at ${now}`);
-      await sleep(Math.max(LOOK_MS, LOOK_SHARE * (performance.now() - changedMs)));
+      await sleep(Math.max(POLL_MS, POLL_SHARE * (performance.now() - changedMs)));
     }
   }
 

@@ -17,7 +17,7 @@ const STEP_MS_MAX = 1_500;
 /** More than any time-out between clusters, and less than the life of an id. Milliseconds. */
 const WRONG_MS_MIN = 6_000;
 const WRONG_MS_MAX = 20_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** One site in so many stays away until the store has its waiting instances as pages, which takes up to 20 s. Milliseconds. */
 const LONG_ABSENCE_EVERY = 3;
 const LONG_ABSENCE_MS = 25_000;
@@ -102,7 +102,7 @@ export class Mistakes {
     const fleet = this.#fleet;
     const cluster = { id: fleet.clusters.length, site: '', partitionCount: 1, brokers: [] };
     const broker = fleet.newBroker(cluster, 'stranger', { timeZone: 'America/New_York' });
-    for (broker.start(); broker.leaders.length === 0;) await fleet.pause(LOOK_MS);
+    for (broker.start(); broker.leaders.length === 0;) await fleet.pause(POLL_MS);
     await this.#operator.addStranger({ ...cluster, brokers: [broker] });
     broker.kill();
     return true;
@@ -125,7 +125,7 @@ export class Mistakes {
 
   /** If other clusters believed the clone, this would close the subscriptions of the original's instances. */
   async #cancelAll(clone: SimProcess): Promise<boolean> {
-    while (!clone.isReady || clone.leaders.length === 0) await this.#fleet.pause(LOOK_MS);
+    while (!clone.isReady || clone.leaders.length === 0) await this.#fleet.pause(POLL_MS);
     const { gateway } = clone;
     if (gateway === undefined) return false;
     this.#fleet.tell('operator', 'cancels the instances of the clone');

@@ -15,7 +15,7 @@ import { drawPlan, type Plan, times, type Wave } from './plan.ts';
 import { Watch } from './watch.ts';
 
 /** Mean time between two looks at the fleet, ms. It varies, so that the looks keep step with no job. */
-const LOOK_MS = 700;
+const POLL_MS = 700;
 /** Time in which an idle worker drains, ms. */
 const IDLE_DRAIN_MS = 5_000;
 
@@ -80,7 +80,7 @@ class Fleet {
     const watch = new Watch(this.#plan, ledger);
     const cancels = actions.map(({ atMs, action, app }) => this.#scheduler.at(ledger.nowMs() + atMs, () => apps[app]?.[action]()));
     do {
-      await this.#scheduler.runFor(LOOK_MS * (0.5 + this.#random.fraction()));
+      await this.#scheduler.runFor(POLL_MS * (0.5 + this.#random.fraction()));
       await brokers.readLogs((partition, record) => ledger.note(partition, record));
       watch.look();
     } while (ledger.failure === '' && ledger.open.length > 0);

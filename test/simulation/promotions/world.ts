@@ -27,11 +27,11 @@ export type Occasion = (typeof OCCASIONS)[number];
 const FAULT_MS_MAX = 4_000;
 const COMMAND_MS_MAX = 2_500;
 const KILL_MS_MAX = 2_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** A command that has failed, or whose standby was killed, is repeated after so many milliseconds. */
 const REPEAT_MS = 500;
 /** While the promoted cluster joins again, clients repeat so many old calls at each look, and in all. */
-const REPEATS_PER_LOOK = 6;
+const REPEATS_PER_POLL = 6;
 const REPEATS_MAX = 60;
 /** How far the clock of a standby can be ahead, in milliseconds. */
 const WRONG_CLOCK_MS = 15_000;
@@ -205,7 +205,7 @@ class Promotions implements Part {
     this.#waitsFor = 'a standby that follows';
     const follows = (status = site.standby?.status()): boolean =>
       status?.state === 'following' && status.timeline === (timeline ?? status.timeline);
-    while (site === forgotten ? !(await this.#timelines.isRestorable(timeline ?? '')) : !follows()) await this.#fleet.pause(LOOK_MS);
+    while (site === forgotten ? !(await this.#timelines.isRestorable(timeline ?? '')) : !follows()) await this.#fleet.pause(POLL_MS);
     await this.#fleet.pause(this.#random.integer(FAULT_MS_MAX));
     if (index === 0) forgotten?.process.kill();
   }
@@ -261,14 +261,14 @@ class Promotions implements Part {
     const fleet = this.#fleet;
     const isRunning = ({ process }: SimSite): boolean => process.state !== 'dead';
     const partitions = fleet.clusters.reduce((sum, { partitionCount }) => sum + partitionCount, 0);
-    for (let isOver = false; !isOver; await fleet.pause(LOOK_MS)) {
+    for (let isOver = false; !isOver; await fleet.pause(POLL_MS)) {
       this.#duty.observe(fleet.times.nowMs(), this.#leadership());
       const isSettled = fleet.leaders.length === partitions && !this.#isJoining();
       for (const { losses, formers, index } of this.#forced) {
         const isReplaced = this.#isKnownToAll(index);
         losses.observe(fleet.times.nowMs(), formers.some(isRunning) && !isReplaced, isReplaced && isSettled);
       }
-      for (let count = this.#isJoining() ? REPEATS_PER_LOOK : 0; count > 0 && this.#repeats++ < REPEATS_MAX; count--)
+      for (let count = this.#isJoining() ? REPEATS_PER_POLL : 0; count > 0 && this.#repeats++ < REPEATS_MAX; count--)
         this.#actors.clients.repeat();
       for (const { process } of this.#replaced) this.#timelines.noteKeys(process.leaders);
       isOver = this.#waitsFor === undefined && this.#replaced.every(({ isFenced }) => isFenced) && isSettled && this.#isKnownToAll();

@@ -16,7 +16,7 @@ import type { Part, World } from './world.ts';
 
 /** Virtual milliseconds: the default wait for a position, and the time between two looks. */
 const WAIT_MS = 10_000;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 /** Only the option `keep` deletes runs, at most once in so many virtual milliseconds. */
 const DELETE_MS = 5_000;
 const KEEP_ALL = { keepMs: 24 * 3_600_000, keepBytes: Infinity };
@@ -148,7 +148,7 @@ export class SimHistory implements AnswerSource, Part {
       if (leader !== undefined && leader.partition.status().processedPosition >= position)
         target = Math.min(target ?? Infinity, leader.source.lastPosition);
       if (target !== undefined && this.positionOf(number) >= target) return true;
-      await new Promise<void>((resolve) => void world.cluster.scheduler.at(world.nowMs + LOOK_MS, resolve));
+      await new Promise<void>((resolve) => void world.cluster.scheduler.at(world.nowMs + POLL_MS, resolve));
     }
     return false;
   }

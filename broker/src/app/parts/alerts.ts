@@ -7,7 +7,7 @@ import { parseDurationMs } from '../../shell/platform/duration.ts';
 import type { Assembly } from '../assembly.ts';
 
 /** Longest time between two looks, in milliseconds. */
-const LOOK_MS_MAX = 10_000;
+const POLL_MS_MAX = 10_000;
 
 export function workerAlerts(assembly: Assembly): void {
   const { platform, log } = assembly.environment;
@@ -18,8 +18,8 @@ export function workerAlerts(assembly: Assembly): void {
     .flatMap(({ name }) => exporters.get(name) ?? [])
     .filter(({ settings: { spec } }) => spec.module === ALERTS);
   if (threads.length === 0) return;
-  const waits = threads.map(({ settings: { spec } }) => parseDurationMs(spec.options['noWorkerAfter'] ?? '') || LOOK_MS_MAX);
-  const lookMs = Math.min(LOOK_MS_MAX, ...waits);
+  const waits = threads.map(({ settings: { spec } }) => parseDurationMs(spec.options['noWorkerAfter'] ?? '') || POLL_MS_MAX);
+  const lookMs = Math.min(POLL_MS_MAX, ...waits);
 
   /** The answers cover the cluster, so only the leader of partition 1 asks. */
   const isWanted = (kind: string): boolean =>

@@ -11,7 +11,7 @@ import { isComplete, moveRequest, printOutcome } from './move-run.ts';
 import { unlessPassing } from './passing-errors.ts';
 
 /** Time between two looks at what is left, ms. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** Longest wait without `--timeout`. Instances can run for months. */
 const TIMEOUT_DEFAULT: Duration = '24h';
 
@@ -45,7 +45,7 @@ async function moveAll(call: CommandCall, clusterId: number, deadlineMs: number)
 
 async function countDown({ client, json }: CommandCall, clusterId: number, waits: boolean, deadlineMs: number): Promise<boolean> {
   const foreign = `cluster ${clusterId} is foreign, and cannot say what it has left: look there, then run 'millrace clusters remove ${clusterId} --confirm-empty'`;
-  for (let shown = ''; ; await wait(LOOK_MS)) {
+  for (let shown = ''; ; await wait(POLL_MS)) {
     const cluster = await find(client, clusterId).catch(unlessPassing);
     if (cluster === undefined) return said(json, `cluster ${clusterId} was removed from the list`, cluster);
     const left = cluster === null ? undefined : describeLeft(cluster);

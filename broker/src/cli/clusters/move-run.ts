@@ -11,7 +11,7 @@ import { count } from '../queries/text.ts';
 import { unlessPassing } from './passing-errors.ts';
 
 /** Time between two looks at the operation, and least time between two lines of progress, ms. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const PROGRESS_MS = 2_000;
 /** After so long without progress the command says so, and after the second time it stops watching, ms. */
 const STALLED_MS = 10_000;
@@ -72,7 +72,7 @@ export async function watchOperation(
   let outcome: MoveOutcome = { batchOperationKey, state: 'ACTIVE', moved: 0, ended: 0, pending: total, refused: [] };
   let [advancedAtMs, shownAtMs, shown] = [Date.now(), Date.now(), ''];
   while (Date.now() < Math.min(deadlineMs, advancedAtMs + STALLED_MS_MAX)) {
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
     const seen = await outcomeOf(client, batchOperationKey).catch(unlessPassing);
     if (seen?.state === 'COMPLETED' || seen?.state === 'CANCELED') return seen;
     if (seen !== null && seen.pending < outcome.pending) advancedAtMs = Date.now();

@@ -11,11 +11,11 @@ const DEFAULT_TENANT = '<default>';
 
 /** Longest wait for the history, and the time between two looks at it, ms. */
 const BEHIND_MS_MAX = 60_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 /** Waits until the history has all that happened before this call, such as a deployment by the command before. */
 export async function untilHistoryIsCurrent(client: Client): Promise<void> {
-  for (const startedAtMs = Date.now(); ; await wait(LOOK_MS)) {
+  for (const startedAtMs = Date.now(); ; await wait(POLL_MS)) {
     const waitedMs = Date.now() - startedAtMs;
     // A search for instances asks every partition.
     const { behindMs = 0 } = await firstPage(client.instances.search({ filter: { processDefinitionId: '-' }, pageSize: 1 }));

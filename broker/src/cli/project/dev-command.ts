@@ -14,7 +14,7 @@ import { type FolderState, leftOut, lookAt, stampOf } from './model-folder.ts';
 import { loadModules } from './process-modules.ts';
 
 /** The folder is polled: file events get lost in containers and on network drives, and would need a watch on node_modules. */
-const LOOK_INTERVAL_MS = 250;
+const POLL_INTERVAL_MS = 250;
 /** Files and folders that one look may meet. */
 const ENTRIES_MAX = 20_000;
 
@@ -39,7 +39,7 @@ export async function runDev(dir: string, flags: ConfigSources['flags']): Promis
     print(`Watching ${folder}. Ctrl-C stops.`);
     const deployer = new Deployer(client, folder, stop.signal);
     while (!stop.signal.aborted) {
-      await sleep(LOOK_INTERVAL_MS);
+      await sleep(POLL_INTERVAL_MS);
       const [before, state] = [stamp, look()];
       stamp = stampOf(state);
       // An editor may be in the middle of saving.

@@ -16,7 +16,7 @@ import { LOST_TIMES } from '../restore-resume.ts';
 const STATUS_MS_MAX = 15_000;
 const PROMOTION_MS_MAX = 290_000;
 const START_MS_MAX = 120_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** With a greater lag, the status fails. In milliseconds. */
 const LAG_MS_MAX = 60_000;
 const REMEDY = "name the management port of 'millrace restore --follow' with --standby";
@@ -130,7 +130,7 @@ async function brokerStarted(address: string): Promise<void> {
     const { components } = (await response.json()) as { readonly components: object };
     return response.ok && !('standby' in components);
   };
-  for (const over = AbortSignal.timeout(START_MS_MAX); !(await hasStarted().catch(() => false)); await pause(LOOK_MS))
+  for (const over = AbortSignal.timeout(START_MS_MAX); !(await hasStarted().catch(() => false)); await pause(POLL_MS))
     if (over.aborted)
       throw new Error(
         `the standby is promoted, but its broker has not started at ${url.host}: see its log, and start it again with the same command`,

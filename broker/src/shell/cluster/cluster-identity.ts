@@ -14,7 +14,7 @@ import type { ResponseOf } from './peers/requests.ts';
 
 /** Time between two looks while the identity is not known, and when it is. In milliseconds. */
 const SEARCH_MS = 100;
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** Limit of the wait for an answer, in milliseconds. */
 const ANSWER_MS_MAX = 1_000;
 /** So long a member waits for most brokers to answer, before it believes fewer. In milliseconds. */
@@ -106,7 +106,7 @@ export class ClusterIdentity {
   #lookLater(): void {
     const { platform, log } = this.#parts;
     if (this.#isClosed) return;
-    this.#cancel = platform.timers.schedule(this.value === undefined ? SEARCH_MS : LOOK_MS, () => {
+    this.#cancel = platform.timers.schedule(this.value === undefined ? SEARCH_MS : POLL_MS, () => {
       void this.#look()
         .catch((error: unknown) => log.error({}, `the identity of the cluster cannot be stored, and is tried again: ${String(error)}`))
         .then(() => this.#lookLater());

@@ -24,7 +24,7 @@ const GROWTH_MIN = 1 / 24;
  */
 const PEAK_FACTOR = 1.2;
 /** Time between two looks, in milliseconds. */
-const LOOK_MS = { withRoom: 1_000, nearLimit: 50 };
+const POLL_MS = { withRoom: 1_000, nearLimit: 50 };
 
 export interface ProcessMemory {
   residentBytes(): number;
@@ -93,7 +93,7 @@ export function reclaimMemory(limitBytes: number, timers: Pick<Timers, 'schedule
     return true;
   };
   const lookLater = (isNearLimit: boolean): void => {
-    timers.schedule(isNearLimit ? LOOK_MS.nearLimit : LOOK_MS.withRoom, () => lookLater(look()));
+    timers.schedule(isNearLimit ? POLL_MS.nearLimit : POLL_MS.withRoom, () => lookLater(look()));
   };
   lookLater(false);
 }

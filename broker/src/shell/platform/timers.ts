@@ -7,7 +7,7 @@
 const SYSTEM_DELAY_MS_MAX = 2 ** 31 - 1;
 
 /** Time between two looks of {@link until}, in milliseconds. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 /** Time to read from all sockets, in milliseconds. */
 export const READ_MS = 250;
@@ -30,7 +30,7 @@ export function sleep(timers: Timers, delayMs: number): Promise<void> {
 
 /** Resolves when a condition holds, or after the given time. */
 export async function until(timers: Timers, isDone: () => boolean, waitMsMax: number): Promise<void> {
-  for (let waitedMs = 0; !isDone() && waitedMs < waitMsMax; waitedMs += LOOK_MS) await sleep(timers, LOOK_MS);
+  for (let waitedMs = 0; !isDone() && waitedMs < waitMsMax; waitedMs += POLL_MS) await sleep(timers, POLL_MS);
 }
 
 /**

@@ -21,7 +21,7 @@ const SENT = 0;
 /** For a slice that was not acknowledged. */
 const SLICE_BACKOFF: Backoff = { firstMs: 250, maxMs: 10_000 };
 /** Time between two looks whether all offers of messages were answered, in milliseconds. */
-const OFFERS_LOOK_MS = 20;
+const OFFERS_POLL_MS = 20;
 
 /** The last slice that this partition has sent. */
 export interface SentSliceRow {
@@ -95,5 +95,5 @@ export class MessageTransfers {
 
 function timingOf({ value, sent }: SentSliceRow): Timing | undefined {
   if (value.partitions.length > 0) return afterBackoff(sent, SLICE_BACKOFF);
-  return { dueAtMs: sent.sentAtMs + (value.number === 0 ? OFFERS_LOOK_MS : 0) };
+  return { dueAtMs: sent.sentAtMs + (value.number === 0 ? OFFERS_POLL_MS : 0) };
 }

@@ -15,7 +15,7 @@ export type Move = Value<'INSTANCE_MOVE'>;
 /** How long the source tells where an instance has gone, in milliseconds. Afterwards gateways ask all partitions. */
 export const FORWARDING_MS = 10 * 60_000;
 /** Pauses between two looks at a busy instance, and between two queries to the target. */
-const LOOK_BACKOFF: Backoff = { firstMs: 5, maxMs: 500 };
+const POLL_BACKOFF: Backoff = { firstMs: 5, maxMs: 500 };
 const REPEAT_BACKOFF: Backoff = { firstMs: 500, maxMs: 10_000 };
 /** Name of the counter with the highest key that may have left. */
 const LAST_MOVED_KEY = 'lastMovedKey';
@@ -213,7 +213,7 @@ function keysOf(row: DepartureRow | undefined): readonly number[] {
 function timingOf({ phase, value, sinceMs, sent }: DepartureRow): Timing | undefined {
   if (phase === 'SETTLED') return { dueAtMs: sinceMs + FORWARDING_MS };
   if (phase !== 'WAITING') return afterBackoff(sent, REPEAT_BACKOFF);
-  const lookMs = sent.sentAtMs + backoffMs(LOOK_BACKOFF, sent.retries);
+  const lookMs = sent.sentAtMs + backoffMs(POLL_BACKOFF, sent.retries);
   return { dueAtMs: sent.retries === 0 ? sinceMs : Math.min(lookMs, sinceMs + value.timeoutMs) };
 }
 

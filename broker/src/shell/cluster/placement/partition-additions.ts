@@ -15,7 +15,7 @@ import { type FirstReplicas, type PartitionPlan, type PlannedBroker, placeNewPar
 
 /** Longest wait for the new partitions, and the time between two looks, in milliseconds. */
 const ADD_MS_MAX = 60_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** Longest wait for what the first partition says about messages that move, in milliseconds. */
 const MOVE_MS_MAX = 1_000;
 
@@ -114,9 +114,9 @@ export class PartitionAdditions {
 
   async #wait(partitionCount: number): Promise<AdditionProblem | undefined> {
     const { usable, timers } = this.#parts;
-    for (let waitedMs = 0; waitedMs < ADD_MS_MAX; waitedMs += LOOK_MS) {
+    for (let waitedMs = 0; waitedMs < ADD_MS_MAX; waitedMs += POLL_MS) {
       if (usable.all.length >= partitionCount) return undefined;
-      await sleep(timers, LOOK_MS);
+      await sleep(timers, POLL_MS);
     }
     return { problem: 'the partitions are still being added: repeat the command to wait for the end', isGoingOn: true };
   }

@@ -6,7 +6,7 @@ import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 
 /** Time between two looks at the replicas while the level can still rise, in milliseconds. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 /** What a member tells about its software. */
 export interface MemberBuild extends BuildProperties {
@@ -40,7 +40,7 @@ export class FeatureLevel {
   readonly #parts: FeatureLevelParts;
   /** The highest level that an answer of a partition has named. Gossip takes a moment longer. */
   #answered = 0;
-  #cancelLook: Cancel | undefined;
+  #cancelPoll: Cancel | undefined;
 
   constructor(parts: FeatureLevelParts) {
     this.#parts = parts;
@@ -101,15 +101,15 @@ export class FeatureLevel {
 
   /** Stores the level of the replicas now, and again whenever it rises. Call it when a replica has opened. */
   follow(): void {
-    this.#cancelLook?.();
+    this.#cancelPoll?.();
     void this.#store();
     const isOpen = (this.#parts.store?.level ?? 0) < this.build.levels.max;
-    if (isOpen) this.#cancelLook = this.#parts.timers.schedule(LOOK_MS, () => this.follow());
+    if (isOpen) this.#cancelPoll = this.#parts.timers.schedule(POLL_MS, () => this.follow());
   }
 
   /** Resolves when the level is stored. */
   close(): Promise<void> {
-    this.#cancelLook?.();
+    this.#cancelPoll?.();
     return this.#store();
   }
 

@@ -11,8 +11,8 @@ const SLOW_AFTER_MS = 2_000;
 /** Time between two marks of an idle cluster, in milliseconds. With a standby's pause it stays well below the minute of the alerts. */
 export const IDLE_MARK_MS = 25_000;
 /** Pause between two looks of a leader for its fence, and the longest one in an idle cluster. In milliseconds. */
-export const FENCE_LOOK_MS = 1_000;
-export const IDLE_FENCE_LOOK_MS = 10_000;
+export const FENCE_POLL_MS = 1_000;
+export const IDLE_FENCE_POLL_MS = 10_000;
 
 /** The pause between two looks at the store. It grows with the time without news, so news waits no longer than the silence before it. */
 export function pauseAfter(quietMs: number, busyMs: number, idleMs: number): number {

@@ -21,7 +21,7 @@ const RESTART_MS = 1_000;
 /** An exporter that has records and is silent for longer is failing, in milliseconds. */
 const SILENCE_MS_MAX = 30_000;
 /** Time between two looks for silent exporters, in milliseconds. */
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 /**
  * A call that was ended gets twice the time when it is repeated, up to so many times the limit. So an exporter that is
  * only slow gets on.
@@ -415,7 +415,7 @@ export class ExporterThread {
     const { callMs } = this.settings.spec;
     const silenceMs = Math.min(SILENCE_MS_MAX, callMs);
     const reason = `it has not finished a call for ${silenceMs / 1_000} s: see whether its target answers`;
-    this.#endWatch = this.#parts.platform.timers.schedule(Math.min(LOOK_MS, callMs), () => {
+    this.#endWatch = this.#parts.platform.timers.schedule(Math.min(POLL_MS, callMs), () => {
       for (const [partitionId, { silentMs }] of this.#feeds) {
         const isNews = this.#troubles.of(partitionId) === undefined;
         if (silentMs > silenceMs && isNews) this.#troubles.failed(partitionId, { stage: 'export', reason });

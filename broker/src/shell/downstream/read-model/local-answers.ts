@@ -17,9 +17,9 @@ import type { PositionToken, QueryOptions, QueryProblem } from './queries.ts';
 /** Longest wait for a position, in milliseconds, if the query does not say another. */
 const WAIT_MS_DEFAULT = 10_000;
 /** Time between two looks whether a command was processed, in milliseconds. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** After so many looks, a follower asks the leader again. */
-const LOOKS_PER_QUERY = 10;
+const POLLS_PER_QUERY = 10;
 
 interface Attached {
   readonly partition: Pick<Partition, 'status'>;
@@ -197,8 +197,8 @@ export class LocalAnswers {
     if (attached === undefined) return;
     const { partition, source, numbers } = attached;
     for (let looks = 0; !ended.aborted && partition.status().processedPosition < Number(position); looks++) {
-      if (looks % LOOKS_PER_QUERY === 1 && (await this.#hasAllOfLeader(attached, Number(position)))) break;
-      await sleep(this.#parts.timers, LOOK_MS);
+      if (looks % POLLS_PER_QUERY === 1 && (await this.#hasAllOfLeader(attached, Number(position)))) break;
+      await sleep(this.#parts.timers, POLL_MS);
     }
     const target = source.lastPosition;
     this.#parts.exporter.hurry(numbers.partitionId, target);

@@ -3,7 +3,7 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Cancel } from '../../platform/timers.ts';
 
 /** Time between two looks for old instances, and between two rounds while there are some, in milliseconds. */
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 const PAUSE_MS = 50;
 /** A round may take so many times as long as the writes before it. Deleting an instance costs about as much as writing it. */
 export const TIME_PER_WRITE_TIME = 2;
@@ -21,7 +21,7 @@ export class RetentionSchedule {
   constructor(platform: Pick<Platform, 'clock' | 'timers'>, deleteSlice: () => Promise<boolean>) {
     this.#platform = platform;
     this.#deleteSlice = deleteSlice;
-    this.#cancel = platform.timers.schedule(LOOK_MS, () => void this.#round(0));
+    this.#cancel = platform.timers.schedule(POLL_MS, () => void this.#round(0));
   }
 
   get isStopped(): boolean {
@@ -45,6 +45,6 @@ export class RetentionSchedule {
     while (hasMore && !this.#isStopped && clock.monotonicMs() < endMs) hasMore = await this.#deleteSlice();
     if (this.#isStopped) return;
     // The writes of a long pause do not count: their round would hold up the next ones for a second.
-    this.#cancel = timers.schedule(hasMore ? PAUSE_MS : LOOK_MS, () => void this.#round(hasMore ? this.#writingMs : 0));
+    this.#cancel = timers.schedule(hasMore ? PAUSE_MS : POLL_MS, () => void this.#round(hasMore ? this.#writingMs : 0));
   }
 }

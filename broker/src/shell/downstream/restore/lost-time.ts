@@ -1,7 +1,7 @@
 /** Says how long the timeline that a restore or a promotion replaces may have gone on. Schedules leave out their times until then. */
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { UNTIL_RESUME } from '../../../core/protocol/values/timeline.ts';
-import { FENCE_LOOK_MS, IDLE_FENCE_LOOK_MS } from '../archive/pace.ts';
+import { FENCE_POLL_MS, IDLE_FENCE_POLL_MS } from '../archive/pace.ts';
 import type { JumpTimes } from './jump.ts';
 
 /** A cluster whose archive works has stopped at most so long after the end of it. An idle one writes least often. Milliseconds. */
@@ -25,6 +25,6 @@ export function lostUntilOf({ promotion, nowMs, newestMs, lastSeenMs = newestMs,
   if (lastSeenMs > 0 && stoppedMs < nowMs) return stoppedMs;
   if (staysPaused) return UNTIL_RESUME;
   // A former site that is alive goes on until its next look for the fence.
-  const fencedMs = nowMs + (isMetered === true ? IDLE_FENCE_LOOK_MS : FENCE_LOOK_MS) + STOP_MS;
+  const fencedMs = nowMs + (isMetered === true ? IDLE_FENCE_POLL_MS : FENCE_POLL_MS) + STOP_MS;
   return lastSeenMs > 0 ? Math.min(stoppedMs, fencedMs) : fencedMs;
 }

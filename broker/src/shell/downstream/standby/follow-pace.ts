@@ -5,8 +5,8 @@ import { IDLE_MARK_MS, pauseAfter } from '../archive/pace.ts';
 import type { ClusterCopy } from './cluster-copy.ts';
 
 /** Pause between two looks: while the cluster is busy, and at most. In milliseconds. */
-const LOOK_MS = 500;
-const IDLE_LOOK_MS = 15_000;
+const POLL_MS = 500;
+const IDLE_POLL_MS = 15_000;
 /** An older mark is overdue, in milliseconds. After a silence of this length, each leader marks its next chunk at once. */
 const MARK_AGE_MS_MAX = IDLE_MARK_MS + 5_000;
 /** Longest time without a whole round, in milliseconds. With clocks that differ, the marks of a dead cluster can look fresh. */
@@ -27,7 +27,7 @@ export class FollowPace {
   }
 
   get pauseMs(): number {
-    return pauseAfter(this.#quietMs, LOOK_MS, IDLE_LOOK_MS);
+    return pauseAfter(this.#quietMs, POLL_MS, IDLE_POLL_MS);
   }
 
   /** Goes back to the full pace. */

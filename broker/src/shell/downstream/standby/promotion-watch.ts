@@ -6,14 +6,14 @@ import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { DamagedObject } from '../archive/format/objects.ts';
 import { claimedFence, ensureCut, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
-import { FENCE_LOOK_MS, IDLE_FENCE_LOOK_MS, pauseAfter } from '../archive/pace.ts';
+import { FENCE_POLL_MS, IDLE_FENCE_POLL_MS, pauseAfter } from '../archive/pace.ts';
 import type { Archiver } from '../archive/writing/archiver.ts';
 import type { Promoted } from './standby-parts.ts';
 
 /** Pause between two looks at the archive during a planned promotion. In milliseconds. */
-const QUICK_LOOK_MS = 100;
+const QUICK_POLL_MS = 100;
 /** The longest pause in an idle cluster, for a broker that does not lead. Its first record ends it. In milliseconds. */
-const IDLE_FOLLOWER_LOOK_MS = 30_000;
+const IDLE_FOLLOWER_POLL_MS = 30_000;
 /** Looks after each start in which a promoted broker checks its claim. Without conditional writes, a rival can overwrite it. */
 const CLAIMS_MAX = 600;
 
@@ -69,19 +69,19 @@ export class PromotionWatch {
       const next = promotion && replica && nextPhase(replica, promotion);
       if (next !== undefined && replica !== undefined && !this.#busy.has(id)) void this.#enter(replica, next);
     }
-    if (promotion?.state === 'requested') this.#cancel = timers.schedule(QUICK_LOOK_MS, () => void this.#look());
-    else this.#pause(FENCE_LOOK_MS);
+    if (promotion?.state === 'requested') this.#cancel = timers.schedule(QUICK_POLL_MS, () => void this.#look());
+    else this.#pause(FENCE_POLL_MS);
   }
 
   /** `pausedMs`: the time since the last look when this pause ends. */
   #pause(pausedMs: number): void {
     const { timers, archiver, replicas, promotedFrom } = this.#parts;
-    this.#cancel = timers.schedule(FENCE_LOOK_MS, () => {
+    this.#cancel = timers.schedule(FENCE_POLL_MS, () => {
       const ids = [...replicas.byId.keys()];
-      const idleMs = ids.some((id) => replicas.leading(id) !== undefined) ? IDLE_FENCE_LOOK_MS : IDLE_FOLLOWER_LOOK_MS;
+      const idleMs = ids.some((id) => replicas.leading(id) !== undefined) ? IDLE_FENCE_POLL_MS : IDLE_FOLLOWER_POLL_MS;
       const isUrgent = (promotedFrom !== undefined && this.#claims < CLAIMS_MAX) || ids.some((id) => isQuiescent(replicas.leading(id)));
-      if (isUrgent || pausedMs >= pauseAfter(archiver.activity.quietMs - pausedMs, FENCE_LOOK_MS, idleMs)) void this.#look();
-      else this.#pause(pausedMs + FENCE_LOOK_MS);
+      if (isUrgent || pausedMs >= pauseAfter(archiver.activity.quietMs - pausedMs, FENCE_POLL_MS, idleMs)) void this.#look();
+      else this.#pause(pausedMs + FENCE_POLL_MS);
     });
   }
 
@@ -130,7 +130,7 @@ export class PromotionWatch {
     log.info({ partition: partition.id }, NEWS[phase.intake]);
     if (phase.intake === 'CLOSED') await archiver.flush();
     // Commands between partitions were dropped. By then, the other brokers take them again, too.
-    if (phase.intake === 'OPEN') timers.schedule(FENCE_LOOK_MS, () => replicas.repeatRequests());
+    if (phase.intake === 'OPEN') timers.schedule(FENCE_POLL_MS, () => replicas.repeatRequests());
   }
 }
 

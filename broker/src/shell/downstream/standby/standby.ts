@@ -14,14 +14,14 @@ import { Readiness } from './readiness.ts';
 import type { Promoted, StandbyParts } from './standby-parts.ts';
 
 /** Pause between two looks at the archive: during a planned promotion, and after an error. In milliseconds. */
-const QUICK_LOOK_MS = 100;
+const QUICK_POLL_MS = 100;
 const RETRY_MS = 2_000;
 /** A planned promotion is called off if the cluster has not archived its last records by then, in milliseconds. */
 const QUIESCE_MS_MAX = 20_000;
 /** A promotion fails if the standby has not reached the end of the archive by then, in milliseconds. */
 const CATCH_UP_MS_MAX = 120_000;
 /** Time between two looks for notes about a clone, in milliseconds. */
-const DISPUTE_LOOK_MS = 10_000;
+const DISPUTE_POLL_MS = 10_000;
 
 const NO_COPY =
   "the standby has no consistent copy yet: wait until it follows. If the cluster is lost, use 'millrace restore' without --follow, which can begin at older bases";
@@ -195,7 +195,7 @@ export class Standby {
       ? `${found.cause}, and the standby follows it. For the latest safe time, use 'millrace restore --to ${timeText(found.sharedMs)}' without --follow. To promote what the archive has, add --ignore-clone. ${found.dismissal}`
       : '';
     if (dispute !== '' && dispute !== this.#dispute) this.#parts.log.warn({}, dispute);
-    [this.#dispute, this.#disputeLookAtMs] = [dispute, this.#parts.platform.clock.monotonicMs() + DISPUTE_LOOK_MS];
+    [this.#dispute, this.#disputeLookAtMs] = [dispute, this.#parts.platform.clock.monotonicMs() + DISPUTE_POLL_MS];
   }
 
   #checkUndisputed({ ignoresClone }: Partial<Order>): void {
@@ -241,7 +241,7 @@ export class Standby {
           `the cluster has not archived its last records within ${QUIESCE_MS_MAX / 1000} s, so the promotion is called off: check it with 'millrace status'. If its site is lost, add --force`,
         );
       }
-      await this.#pause(QUICK_LOOK_MS);
+      await this.#pause(QUICK_POLL_MS);
       await this.#round(copy);
     }
     await this.#expect(timeline, request);

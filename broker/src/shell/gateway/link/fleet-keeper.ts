@@ -25,12 +25,12 @@ import { mustRejoin, rejoin } from './rejoining.ts';
 import { agreedZone, memberSettingsProblem, type SettingsProblem } from './shared-settings.ts';
 
 /** Pause between two looks at a cluster, in milliseconds. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** In a large fleet, a cluster looks at so many healthy others in that time, besides the home. So its work does not grow. */
 const LOOKED_AT_MAX = 2;
 /** After a change, the home looks so many times with a shorter pause at a cluster that is still following it. */
-const QUICK_LOOKS = 20;
-const QUICK_LOOK_MS = 50;
+const QUICK_POLLS = 20;
+const QUICK_POLL_MS = 50;
 
 export interface KeeperParts {
   readonly clusters: Clusters;
@@ -57,7 +57,7 @@ interface Watch {
   isInStep: boolean;
   /** The schedule that it has got from this leader, as JSON. */
   schedule?: string | undefined;
-  quickLooks: number;
+  quickPolls: number;
   isWoken: boolean;
   endPause?: (() => void) | undefined;
 }
@@ -87,7 +87,7 @@ export class FleetKeeper {
     if (isAwaited) [this.#isAwaited, this.#released] = [true, 0];
     for (const { id } of this.#fleet?.list.clusters ?? []) {
       if (this.#watches.has(id) || this.#entry(id) === undefined) continue;
-      const watch = { revision: 0, isInStep: false, quickLooks: 0, isWoken: false };
+      const watch = { revision: 0, isInStep: false, quickPolls: 0, isWoken: false };
       this.#watches.set(id, watch);
       queueMicrotask(() => void this.#watch(id, watch));
     }
@@ -95,7 +95,7 @@ export class FleetKeeper {
     for (const [id, watch] of this.#watches) {
       // A cluster that is down gets no storm of calls from a burst of deployments.
       if (this.#entry(id) !== undefined && (!isHome || watch.problem !== undefined)) continue;
-      Object.assign(watch, { isWoken: true, quickLooks: QUICK_LOOKS });
+      Object.assign(watch, { isWoken: true, quickPolls: QUICK_POLLS });
       watch.endPause?.();
     }
   }
@@ -171,7 +171,7 @@ export class FleetKeeper {
     const isRoutine =
       report !== undefined && !isFollowing && !this.#isHome && id !== fleet?.list.homeId && id !== this.#parts.clusters.own.id;
     const rounds = isRoutine ? Math.max(1, (this.#watches.size - 2) / LOOKED_AT_MAX) : 1;
-    const pauseMs = isFollowing && watch.quickLooks-- > 0 ? QUICK_LOOK_MS : LOOK_MS * rounds;
+    const pauseMs = isFollowing && watch.quickPolls-- > 0 ? QUICK_POLL_MS : POLL_MS * rounds;
     return new Promise((resolve) => {
       const cancel = this.#parts.platform.timers.schedule(pauseMs, resolve);
       watch.endPause = () => {
@@ -237,7 +237,7 @@ export class FleetKeeper {
     const { clusters, platform, addresses } = this.#parts;
     const before = state.fleet.value;
     watch.seen = undefined;
-    await until(platform.timers, () => addresses().length > 0, LOOK_MS);
+    await until(platform.timers, () => addresses().length > 0, POLL_MS);
     const failure = await rejoin(clusters, state, addresses(), platform.clock.nowMs());
     watch.isWoken = state.fleet.value !== before;
     return (

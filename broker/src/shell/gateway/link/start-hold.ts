@@ -15,7 +15,7 @@ import type { Clusters } from './clusters.ts';
 const SILENT_MS_MAX = 5_000;
 const BEHIND_MS_MAX = 30_000;
 /** Pause between two looks at a cluster, in milliseconds. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 interface StartHoldParts {
   readonly clusters: Clusters;
@@ -90,7 +90,7 @@ export class StartHold {
       else this.#awaited.set(id, found);
       this.#endIfDue();
       if (found === 'caughtUp') return;
-      await sleep(this.#parts.timers, LOOK_MS);
+      await sleep(this.#parts.timers, POLL_MS);
     }
   }
 

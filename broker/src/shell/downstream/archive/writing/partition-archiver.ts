@@ -24,7 +24,7 @@ const HOLDS_LOG =
 
 /** Time between two chunks, between two looks at the role and the size of the log, and between a follower's reads. In milliseconds. */
 const CHUNK_MS = 1_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const FOLLOW_MS = 10_000;
 /** So often a leader reads the owner and the end of the archive again: somebody may have replaced the store. In milliseconds. */
 const CHECK_MS = 600_000;
@@ -255,7 +255,7 @@ export class PartitionArchiver {
       if (role === 'leader') await this.#archive((this.#lead ??= this.#beginLead(place, term)));
       else this.#follow(place);
     }
-    const delayMs = Math.min(LOOK_MS, this.#lead === undefined ? LOOK_MS : this.#dueAtMs - platform.clock.monotonicMs());
+    const delayMs = Math.min(POLL_MS, this.#lead === undefined ? POLL_MS : this.#dueAtMs - platform.clock.monotonicMs());
     if (!this.#isClosed) this.#cancel = platform.timers.schedule(delayMs, () => void this.#look());
   }
 

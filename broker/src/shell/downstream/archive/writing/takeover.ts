@@ -16,7 +16,7 @@ import type { ArchiverParts } from './archiver-parts.ts';
 /** A cluster that runs writes a chunk or a mark within this time, unless it is idle and spares a metered store. In milliseconds. */
 const SILENCE_MS = 3_000;
 /** Time between two looks at the other timelines, in milliseconds. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 /** The ends of the other timelines, and since when they have been so, by the monotonic clock. */
 interface Sighting {
@@ -48,7 +48,7 @@ export class Takeover {
     const silenceMs = SILENCE_MS + (store.isMetered === true ? IDLE_MARK_MS : 0);
     const first = await this.#look(own);
     while (first.ends.size > 0 && platform.clock.monotonicMs() - first.atMs < silenceMs) {
-      await sleep(platform.timers, LOOK_MS);
+      await sleep(platform.timers, POLL_MS);
       const [running] = [...(await this.#look(own)).ends].find(([timeline, end]) => first.ends.get(timeline) !== end) ?? [];
       if (running !== undefined)
         return `brokers of timeline ${running} still write to the archive ${store.location}: stop them, and resume again. If this cluster is a rehearsal, restart it without --archive`;

@@ -8,14 +8,14 @@ import { systemPlatform } from '../../../platform/platform.ts';
 import { BoundClient } from './bound-client.ts';
 
 /** Time between two looks, in milliseconds. */
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 /** Longest wait for the second connection, and for its answer, in milliseconds. */
 const SIGN_MS_MAX = 5_000;
 
 type Finding = 'working' | 'transferring' | 'idle' | 'unreachable';
 
 /** Looks in a row without a byte after which the connection is broken. One `idle` may be an answer on its way. */
-const LOOKS_MAX: Readonly<Record<Finding, number>> = { working: Number.POSITIVE_INFINITY, transferring: 6, idle: 2, unreachable: 1 };
+const POLLS_MAX: Readonly<Record<Finding, number>> = { working: Number.POSITIVE_INFINITY, transferring: 6, idle: 2, unreachable: 1 };
 
 export interface SilenceWatch {
   /** Sends statements, and learns which process of the server runs them. Behind a pooler that is another one each time. */
@@ -37,10 +37,10 @@ export function watchForSilence(client: Postgres.PoolClient, settings: () => Pos
     if (isOver) return;
     looks = finding === 'working' || socket.bytesRead > bytesRead ? 0 : looks + 1;
     bytesRead = socket.bytesRead;
-    if (looks >= LOOKS_MAX[finding]) socket.destroy();
-    else cancel = timers.schedule(LOOK_MS, () => void look());
+    if (looks >= POLLS_MAX[finding]) socket.destroy();
+    else cancel = timers.schedule(POLL_MS, () => void look());
   };
-  let cancel = timers.schedule(LOOK_MS, () => void look());
+  let cancel = timers.schedule(POLL_MS, () => void look());
   return {
     async begin(statements) {
       const results = (await client.query(`${statements}; SELECT pg_backend_pid() AS pid`)) as unknown as Postgres.QueryResult[];

@@ -14,7 +14,7 @@ import { RefusedRequest, SearchServer } from './opensearch-server.ts';
 
 const DELAY_MS = 1_000;
 /** Time between two looks for old indexes, in milliseconds. */
-const RETENTION_LOOK_MS = 3_600_000;
+const RETENTION_POLL_MS = 3_600_000;
 const BAD_REQUEST = 400;
 /** One replica, and none on a single node: that would stay yellow, and count the missing shards against its limit. */
 const SETTINGS_DEFAULT = { auto_expand_replicas: '0-1' };
@@ -95,14 +95,14 @@ function retentionOf(
   const keepMs = parseRetentionMs(retention) || undefined;
   if (keepMs === undefined) throw new Error(`option 'retention' is '${retention}': use a time such as 30d`);
   const { clock } = systemPlatform;
-  let nextLookMs = Number.NEGATIVE_INFINITY;
+  let nextPollMs = Number.NEGATIVE_INFINITY;
   return async (newest) => {
     const nowMs = context.trustedNowMs?.();
-    if (newest === undefined || nowMs === undefined || clock.monotonicMs() < nextLookMs) return;
-    nextLookMs = clock.monotonicMs() + RETENTION_LOOK_MS;
+    if (newest === undefined || nowMs === undefined || clock.monotonicMs() < nextPollMs) return;
+    nextPollMs = clock.monotonicMs() + RETENTION_POLL_MS;
     try {
       // The log and the clock must agree that an index is old.
-      if (await deleteOldIndexes(server, prefix, Math.min(nowMs, newest.timestampMs) - keepMs)) nextLookMs = clock.monotonicMs();
+      if (await deleteOldIndexes(server, prefix, Math.min(nowMs, newest.timestampMs) - keepMs)) nextPollMs = clock.monotonicMs();
     } catch (error) {
       context.log.warn(`old indexes cannot be deleted, and are tried again in an hour: ${errorText(error)}`);
     }

@@ -15,12 +15,12 @@ import { type CopyHeader, END_OF_COPY, type GivenHistory } from './copied-pages.
 import { nextDatabasePath, unfinishedCopyPath } from './database-files.ts';
 
 /** Time between two looks for a broker that has the history, in milliseconds. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /**
  * Number of looks that find no broker which has the history, or may have it. Then the state must do, and
  * what ended before is lost here, so this is long enough for the restart of another broker.
  */
-const LOOKS_MAX = 600;
+const POLLS_MAX = 600;
 /** Copies that are begun. Each can fail because its sender does, or because it took longer than the log is kept. */
 const COPIES_MAX = 3;
 /** Least time for a slice, in milliseconds. It limits a copy to 32 MiB each second, so that clients notice nothing. */
@@ -74,7 +74,7 @@ export class CopyReceiver {
     const { partitionId: partition, signal } = receiving;
     const { log, others } = this.#parts;
     const tried: string[] = [];
-    for (let looks = 1; looks <= LOOKS_MAX && tried.length < COPIES_MAX && !signal.aborted; looks++) {
+    for (let looks = 1; looks <= POLLS_MAX && tried.length < COPIES_MAX && !signal.aborted; looks++) {
       const givers = await this.#look(receiving);
       if (givers?.length === 0) return false;
       // The history must reach the log.
@@ -94,7 +94,7 @@ export class CopyReceiver {
           if (!signal.aborted) log.warn({ partition, broker: broker.id }, `the history was not copied: ${problem.problem}`);
         }
       }
-      await sleep(this.#parts.platform.timers, LOOK_MS);
+      await sleep(this.#parts.platform.timers, POLL_MS);
     }
     if (!signal.aborted) log.warn({ partition }, 'no broker could give the history: instances that have ended may be missing');
     return false;

@@ -18,7 +18,7 @@ const { folder, url } = workerData as QuerySettings;
 /** Connections to PostgreSQL. Further queries wait for one. */
 const CONNECTIONS_MAX = 4;
 /** Time between two looks for files that were replaced, in milliseconds. */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 /** A partition with its database. */
 interface Opened {
@@ -56,7 +56,7 @@ function closeReplaced(): void {
   } catch {
     // The next query reports a folder that cannot be read.
   }
-  systemPlatform.timers.schedule(LOOK_MS, closeReplaced);
+  systemPlatform.timers.schedule(POLL_MS, closeReplaced);
 }
 
 function open(numbers: PartitionNumbers): Opened | undefined {

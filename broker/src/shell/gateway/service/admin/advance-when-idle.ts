@@ -14,7 +14,7 @@ const TIMEOUT_MS_MAX = 600_000;
 /** For so long after the call has begun, the worker of a job may still be connecting, ms. */
 const CONNECT_MS = 2_000;
 /** Time between two looks, ms. */
-const LOOK_MS = 3;
+const POLL_MS = 3;
 /** Most due dates at which one call stops. */
 const STOPS_MAX = 100_000;
 /** Most reasons in a refusal. */
@@ -86,7 +86,7 @@ class IdleWatch {
           `Expected the workers to be idle within ${this.#timeoutMs} ms, but ${reasons.join('; ')}. The clock has moved by ${movedMs} ms. ` +
             'Raise the timeout, or ignore the job types that are meant to stay busy',
         );
-      await sleep(timers, LOOK_MS);
+      await sleep(timers, POLL_MS);
     }
     return refuse(status.ABORTED, `the broker or the call has ended after the clock had moved by ${movedMs} ms`);
   }

@@ -17,7 +17,7 @@ import { MOVE_PACE, type Pace, RateLimit, RepairPace } from './pace.ts';
 import { errorOfRepeat } from './repeated-items.ts';
 
 /** Time between two looks for new operations, in milliseconds. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** Tenants that divide the items of one step equally. Further ones get the next steps. */
 const STEP_TENANTS_MAX = 10;
 /** Operations of one tenant that are worked on at the same time. Others wait for one of them to end. */
@@ -75,7 +75,7 @@ class Lane {
     this.#pace = this.#firstPace();
     this.#parts = parts;
     this.#notLeadingMs = parts.gateway.clock.nowMs();
-    this.#cancel = parts.gateway.timers.schedule(LOOK_MS, () => void this.#look());
+    this.#cancel = parts.gateway.timers.schedule(POLL_MS, () => void this.#look());
   }
 
   stop(): void {
@@ -103,7 +103,7 @@ class Lane {
       }
     if (this.#isStopped) return;
     const tookMs = clock.monotonicMs() - startedMs;
-    const delayMs = isWorking ? Math.max(0, this.#pace.stepMs - tookMs) : LOOK_MS;
+    const delayMs = isWorking ? Math.max(0, this.#pace.stepMs - tookMs) : POLL_MS;
     if (isWorking) this.#pace.adapt?.({ ...this.#outcome, tookMs });
     else this.#pace = this.#firstPace();
     this.#cancel = timers.schedule(delayMs, () => void this.#look());

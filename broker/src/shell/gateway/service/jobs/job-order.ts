@@ -9,7 +9,7 @@ import type { Timers } from '../../../platform/timers.ts';
 import type { JobOrder, JobSelection, JobSource, JobTarget } from '../context/job-source.ts';
 
 /** Shortest time between two looks at the queues of one job type, in milliseconds. */
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** How long a partition that does not answer keeps credits from the others, in milliseconds. */
 export const RESERVATION_MS = 250;
 /** For how long its jobs are left out afterwards, in milliseconds. They get older meanwhile, and would draw all credits again. */
@@ -100,7 +100,7 @@ class QueueOrder implements JobOrder {
 
   look(): void {
     const nowMs = this.#parts.clock.monotonicMs();
-    if (nowMs - this.#lookedAtMs < LOOK_MS) return;
+    if (nowMs - this.#lookedAtMs < POLL_MS) return;
     this.#lookedAtMs = nowMs;
     for (const source of this.#parts.sources()) {
       const front = this.#fronts.get(source) ?? { runs: [], tells: false, silentUntilMs: 0, claimedSinceAsked: undefined };

@@ -17,7 +17,7 @@ const UNTOLD_MS = 500;
 /** Least time between two looks, ms. It is longer after changes that concerned no watch, because more of those are likely. */
 const PAUSE_MS = { usual: 25, unconcerned: 250 };
 /** A history that is cut off from its cluster looks quiet. So after this many looks without a change, a leader must answer. */
-const QUIET_LOOKS_MAX = 30;
+const QUIET_POLLS_MAX = 30;
 /** Changed runs of a partition that are read to spare the watches their own queries. Of more, those queries cost less. */
 const SHARED_RUNS = { perWatch: 100, perPage: 2_000, max: 50_000 };
 
@@ -114,7 +114,7 @@ async function keepAsking(probe: Probe, first: LastChanges, context: ServiceCont
   for (let before = first, looks = 1, pauseMs = PAUSE_MS.usual; probe.listeners.all.size > 0; looks++) {
     const notice = nextNotice(context);
     await sleep(context.timers, pauseMs);
-    const silence = looks % QUIET_LOOKS_MAX === 0 ? await silenceOfLeaders(context) : undefined;
+    const silence = looks % QUIET_POLLS_MAX === 0 ? await silenceOfLeaders(context) : undefined;
     const found = silence ?? (await probe.history.lastChanges(false));
     if (isProblem<Refusal>(found)) {
       probe.found = found;

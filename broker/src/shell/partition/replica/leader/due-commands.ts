@@ -18,7 +18,7 @@ const DUE_COMMANDS_MAX = 500;
 const WAIT_MS_MAX = 60_000;
 
 /** How often to look again while due work cannot start, for lack of room or because its rows were paged out, in milliseconds. */
-const HELD_LOOK_MS = 100;
+const HELD_POLL_MS = 100;
 
 /** What {@link DueCommands} needs of its partition. */
 export interface DueCommandsParts {
@@ -88,7 +88,7 @@ export class DueCommands {
     const commands = engine.due(nowMs, DUE_COMMANDS_MAX, -1, isHeld, this.#parts.holdsStarts());
     this.#collected = commands.length;
     // Starts are held, or the rows have left the memory again.
-    if (commands.length === 0) this.#setTimer(nowMs + HELD_LOOK_MS, nowMs);
+    if (commands.length === 0) this.#setTimer(nowMs + HELD_POLL_MS, nowMs);
     return commands;
   }
 

@@ -12,7 +12,7 @@ import { type AskForPiece, receiveSnapshot } from './snapshot-transfer.ts';
 export type Offer = Packet & { readonly snapshot: SnapshotState };
 
 /** How often the replica looks whether an earlier snapshot is in place, in milliseconds. */
-const INSTALL_LOOK_MS = 50;
+const INSTALL_POLL_MS = 50;
 
 const SUPERSEDED = { problem: 'another snapshot is offered', isFinal: true } as const;
 
@@ -59,7 +59,7 @@ export class SnapshotReceiver {
     for (let offer = this.#offer; offer !== undefined; offer = this.#offer) {
       // An earlier snapshot needs the same folder.
       if (consensus.isInstalling) {
-        await sleep(platform.timers, INSTALL_LOOK_MS);
+        await sleep(platform.timers, INSTALL_POLL_MS);
         continue;
       }
       const { index } = offer.snapshot;

@@ -6,7 +6,7 @@ import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { ReplicaGroup } from '../testing/replica-group.ts';
 
 /** Two batches of the store, in milliseconds. */
-const LOOK_MS = 11_000;
+const POLL_MS = 11_000;
 
 async function erase(group: ReplicaGroup, rewritesHistory = true): Promise<number> {
   const value = valueTypes.HISTORY_DELETION.codec.complete({ rewritesHistory });
@@ -21,7 +21,7 @@ async function alone(): Promise<ReplicaGroup> {
   await group.start(1);
   // The first command shares its batch with the settings. This one needs no purge.
   await erase(group, false);
-  await group.scheduler.runFor(LOOK_MS);
+  await group.scheduler.runFor(POLL_MS);
   return group;
 }
 
@@ -38,14 +38,14 @@ test('an idle replica purges in time, not before requests are forgotten, and onc
   expect([purges(group), group.partition(1).status().firstPosition]).toEqual([1, position]);
   await group.settled(group.running(1).close());
   await group.start(1);
-  await group.scheduler.runFor(LOOK_MS);
+  await group.scheduler.runFor(POLL_MS);
   expect([purges(group), group.partition(1).status().health]).toEqual([1, 'healthy']);
 });
 
 test('further erasures do not put a purge off, and share theirs', async () => {
   const group = await alone();
   const first = await erase(group);
-  for (let ms = 0; ms < PURGE_START_MS_MAX + LOOK_MS; ms += 20_000) {
+  for (let ms = 0; ms < PURGE_START_MS_MAX + POLL_MS; ms += 20_000) {
     await group.scheduler.runFor(20_000);
     await erase(group);
   }
@@ -60,6 +60,6 @@ test('a reader that needs the log keeps it, and is named', async () => {
   await group.scheduler.runFor(PURGE_START_MS_MAX);
   expect(group.messages.filter((text) => text.includes('erased'))).toEqual([expect.stringContaining('kept for its archive')]);
   release();
-  await group.scheduler.runFor(LOOK_MS);
+  await group.scheduler.runFor(POLL_MS);
   expect(group.partition(1).status().firstPosition).toBe(position);
 });

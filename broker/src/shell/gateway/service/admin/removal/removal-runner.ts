@@ -19,8 +19,8 @@ import { type LeaderRemovalReport, progressOf, type RemovalAnswer, type RemovalO
 import { InstanceDrain } from './instance-drain.ts';
 
 /** Time between two looks at the partitions, and between two queries to a history that is not empty, in milliseconds. */
-const LOOK_MS = 500;
-const HISTORY_LOOK_MS = 60_000;
+const POLL_MS = 500;
+const HISTORY_POLL_MS = 60_000;
 const REPORT_MS_MAX = 2_000;
 /** A closed partition may still use some keys, positions and terms between its report and its deletion. */
 const RECORDS_MARGIN = 1_000_000;
@@ -40,7 +40,7 @@ export class RemovalRunner {
   readonly #drains = new WeakMap<LocalReplica, InstanceDrain>();
   #historyLookAtMs = 0;
   #isStepping = false;
-  #cancelLook: Cancel | undefined;
+  #cancelPoll: Cancel | undefined;
 
   constructor(parts: RemovalParts) {
     this.#parts = parts;
@@ -50,7 +50,7 @@ export class RemovalRunner {
   }
 
   stop(): void {
-    this.#cancelLook?.();
+    this.#cancelPoll?.();
   }
 
   #led(): readonly LocalReplica[] {
@@ -72,7 +72,7 @@ export class RemovalRunner {
 
   #look(): void {
     const { timers, log } = this.#parts.gateway;
-    this.#cancelLook = timers.schedule(LOOK_MS, () => this.#look());
+    this.#cancelPoll = timers.schedule(POLL_MS, () => this.#look());
     const warn = (error: unknown): void =>
       log?.warn({}, `a step of the removal of partitions has failed, and is repeated: ${String(error)}`);
     for (const replica of this.#led()) {
@@ -99,7 +99,7 @@ export class RemovalRunner {
       const ends = { lastKey: highest('lastKey') + RECORDS_MARGIN, lastPosition, lastTerm: highest('term') + TERMS_MARGIN };
       await submit(first, 'DELETE', { revision, ...ends });
     } else if ((await this.#historyWait(open, reports)) === undefined) await submit(first, 'CLOSE', { revision });
-    else this.#historyLookAtMs = clock.monotonicMs() + HISTORY_LOOK_MS;
+    else this.#historyLookAtMs = clock.monotonicMs() + HISTORY_POLL_MS;
   }
 
   /** By partition id. Of two leaders, that of the higher term counts. */
