@@ -45,8 +45,8 @@ export function workerAlerts(assembly: Assembly): void {
     const types = await unservedTypes().catch((error: unknown) => log.warn({ error }, 'the workers cannot be listed for alerts'));
     const failing = await failingTypes().catch((error: unknown) => log.warn({ error }, 'the jobs cannot be counted for alerts'));
     if (cancel === undefined) return;
-    if (failing !== undefined) for (const thread of threads) thread.tellFailing(failing);
-    if (types !== undefined) for (const thread of threads) thread.tellUnserved(types);
+    if (failing !== undefined) for (const thread of threads) thread.reportFailing(failing);
+    if (types !== undefined) for (const thread of threads) thread.reportUnserved(types);
     plan();
   }
   function plan(): void {

@@ -19,7 +19,7 @@ import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from
 import { Callers, type EngineAnswer, type Step } from './processing/step.ts';
 import { refuseForeignTenant } from './processing/target-tenant.ts';
 import { instanceEnd } from './runs/instance-end.ts';
-import { tellFollowers } from './runs/output/followers.ts';
+import { notifyFollowers } from './runs/output/followers.ts';
 import { DueSchedules } from './runs/schedules/placement.ts';
 import { noteRunEvents } from './runs/schedules/run-events.ts';
 import { skipFailedTime } from './runs/schedules/schedule-draft.ts';
@@ -79,7 +79,7 @@ export class Engine {
       this.state.residency.check();
       announcePermits(p);
       noticeOutcomes(p);
-      tellFollowers(p);
+      notifyFollowers(p);
       answerStays(p);
       releaseObjects(p);
       this.state.partition.commitKeys();

@@ -79,14 +79,14 @@ export class ClusterConnection {
       (id) => this.proxies.partition(id),
       () => this.topology.update(),
     );
-    const partitionsTold = (counts: PartitionCounts): void => void this.partitions.use(counts);
+    const partitionCountsReceived = (counts: PartitionCounts): void => void this.partitions.use(counts);
     this.topology = new Topology({
       platform,
       peers,
       contactPoints,
       timeoutFactor,
       describe: () => this.#describe(),
-      partitionsTold,
+      partitionCountsReceived,
       confirmsLead: async (member, id) => (await this.brokers.askReplica(member, id))?.role === 'leader',
       log,
     });

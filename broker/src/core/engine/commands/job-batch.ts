@@ -11,7 +11,7 @@ import { withInputs } from '../jobs/inputs-header.ts';
 import { fencedHeaders, headersLength, withJournal } from '../jobs/job-headers.ts';
 import { leasePrefix } from '../jobs/lease-tokens.ts';
 import { ask } from '../jobs/limits/borrower.ts';
-import { tellLender } from '../jobs/limits/exchange.ts';
+import { sendToLender } from '../jobs/limits/exchange.ts';
 import { selectJobs } from '../jobs/limits/job-selection.ts';
 import { awaitChildren } from '../journal/ending-children.ts';
 import { awaitFittingWorker, editionProblem } from '../journal/unfit-workers.ts';
@@ -59,7 +59,7 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
     unfitCount,
     leasePrefix: leasePrefix(p, command, jobKeys.length),
   });
-  if (collected.buckets.length > 0) tellLender(p, ask(p, collected.buckets));
+  if (collected.buckets.length > 0) sendToLender(p, ask(p, collected.buckets));
   // The log needs only the keys. The worker gets the jobs with their variables.
   for (let index = 0; index < jobs.length; index++)
     (jobs[index] as Offered).leaseToken = leaseTokenOf(event.value, jobKeys[index] as number);

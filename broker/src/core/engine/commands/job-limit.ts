@@ -4,7 +4,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { DIVIDED_LIMITS_LEVEL, jobLimit, LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
 import { adopt, returnDue, takeGrants, unusedStarts } from '../jobs/limits/borrower.ts';
-import { answerBorrower, tellBorrowers, tellLender } from '../jobs/limits/exchange.ts';
+import { answerBorrower, sendToBorrowers, sendToLender } from '../jobs/limits/exchange.ts';
 import { type LimitTerms, refuseTooSmall, shareOf, termsOf } from '../jobs/limits/fleet-share.ts';
 import { assignBuckets, compileKey } from '../jobs/limits/job-keys.ts';
 import { lendDue } from '../jobs/limits/lender.ts';
@@ -54,8 +54,8 @@ export const jobPermitCommands: Processors<'JOB_PERMIT'> = {
     return undefined;
   },
   SETTLE(p) {
-    tellLender(p, returnDue(p));
-    tellBorrowers(p, lendDue(p));
+    sendToLender(p, returnDue(p));
+    sendToBorrowers(p, lendDue(p));
     return undefined;
   },
 };
@@ -162,7 +162,7 @@ function change(p: Processing, key: number, limit: Limit): Command {
     changed.value,
     uncounted.sort((a, b) => a - b),
   );
-  tellLender(p, [...unused, ...adopt(p, changed.value)]);
+  sendToLender(p, [...unused, ...adopt(p, changed.value)]);
   return changed;
 }
 

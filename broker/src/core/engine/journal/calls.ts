@@ -45,7 +45,7 @@ export function returnToJob(context: ElementContext): void {
 }
 
 /** Must be called before the termination of a process ends. */
-export function tellJobOfCancellation(context: ElementContext): void {
+export function notifyJobOfCancellation(context: ElementContext): void {
   const { p, key, instance } = context;
   context.isCalledByJob = p.state.journals.isCalled(key);
   const failureMessage = `The called instance of '${instance.bpmnProcessId}' was canceled.`;

@@ -31,14 +31,14 @@ export interface Moment {
 }
 
 /** Tells rows of one kind. `R` is the row, `V` the value type. */
-type Tell = <T extends ValueTypeName, R extends object>(
+type RowsToEvents = <T extends ValueTypeName, R extends object>(
   rows: Iterable<readonly [number, R]>,
   valueType: T,
   intent: Intent<T> | ((row: R) => Intent<T>),
   valueOf: (row: R, key: number) => Value<T>,
 ) => Records;
 
-function tellAt({ position, timestampMs }: Moment): Tell {
+function eventsAt({ position, timestampMs }: Moment): RowsToEvents {
   return (rows, valueType, intent, valueOf) =>
     events([...rows], (row, key) => ({
       position,
@@ -57,17 +57,17 @@ function tellAt({ position, timestampMs }: Moment): Tell {
  * events can then be taken one by one while the state changes.
  */
 export function definitionRecords(state: State, moment: Moment): Records {
-  const tell = tellAt(moment);
+  const toEvents = eventsAt(moment);
   // A history that begins with a snapshot has to learn the level, too.
   const { level, configuration } = state.partition;
   return chain([
-    tell(level > FIRST_LEVEL ? [[-1, configuration]] : [], 'PARTITION', 'CONFIGURED', () => configuration),
-    tell(state.definitions.table.entries(), 'PROCESS', (row) => (row.state === 'DELETING' ? 'DELETING' : 'CREATED'), valueOfRow),
-    tell(state.decisions.requirements.entries(), 'DECISION_REQUIREMENTS', 'CREATED', valueOfRow),
-    tell(state.decisions.table.entries(), 'DECISION', 'CREATED', valueOfRow),
-    tell(state.forms.table.entries(), 'FORM', 'CREATED', valueOfRow),
-    tell(suspensionsOf(state, false), 'SUSPENSION', 'SUSPENDED', valueOfRow),
-    tell(state.resources.table.entries(), 'RESOURCE', 'CREATED', valueOfRow),
+    toEvents(level > FIRST_LEVEL ? [[-1, configuration]] : [], 'PARTITION', 'CONFIGURED', () => configuration),
+    toEvents(state.definitions.table.entries(), 'PROCESS', (row) => (row.state === 'DELETING' ? 'DELETING' : 'CREATED'), valueOfRow),
+    toEvents(state.decisions.requirements.entries(), 'DECISION_REQUIREMENTS', 'CREATED', valueOfRow),
+    toEvents(state.decisions.table.entries(), 'DECISION', 'CREATED', valueOfRow),
+    toEvents(state.forms.table.entries(), 'FORM', 'CREATED', valueOfRow),
+    toEvents(suspensionsOf(state, false), 'SUSPENSION', 'SUSPENDED', valueOfRow),
+    toEvents(state.resources.table.entries(), 'RESOURCE', 'CREATED', valueOfRow),
   ]);
 }
 
@@ -103,7 +103,13 @@ export function rowRecords({ table, key, row }: TableRow, moment: Moment): Recor
   if (table === TABLES['run-ids']) return reservationRecords([[Number(key), row as ReservationRow]], moment);
   const [valueType, intent = ''] = ROW_EVENTS.get(table) ?? [];
   if (valueType === undefined) return [];
-  return events([[Number(key), row as Pick<Told, 'value'>]], ({ value }, own) => ({ ...moment, key: own, valueType, intent, value }));
+  return events([[Number(key), row as Pick<EventFields, 'value'>]], ({ value }, own) => ({
+    ...moment,
+    key: own,
+    valueType,
+    intent,
+    value,
+  }));
 }
 
 /**
@@ -111,7 +117,7 @@ export function rowRecords({ table, key, row }: TableRow, moment: Moment): Recor
  * have the paged-out rows of batch operations before the events are taken.
  */
 export function instanceRecords(state: State, moment: Moment, pagedItems: ReadonlyMap<TableRow['key'], object> = new Map()): Records {
-  const tell = tellAt(moment);
+  const toEvents = eventsAt(moment);
   const { elements, variables, jobs, userTasks } = state;
   return chain([
     runningRecords(
@@ -124,24 +130,27 @@ export function instanceRecords(state: State, moment: Moment, pagedItems: Readon
       },
       moment,
     ),
-    tell(state.creations.table.entries(), 'PROCESS_INSTANCE_CREATION', 'CREATED', valueOfRow),
-    tell(suspensionsOf(state, true), 'INSTANCE_SUSPENSION', 'SUSPENDED', valueOfRow),
-    tell(state.incidents.table.entries(), 'INCIDENT', 'CREATED', valueOfRow),
-    tell(state.timers.table.entries(), 'TIMER', 'CREATED', valueOfRow),
-    tell(state.messages.table.entries(), 'MESSAGE', 'PUBLISHED', valueOfRow),
+    toEvents(state.creations.table.entries(), 'PROCESS_INSTANCE_CREATION', 'CREATED', valueOfRow),
+    toEvents(suspensionsOf(state, true), 'INSTANCE_SUSPENSION', 'SUSPENDED', valueOfRow),
+    toEvents(state.incidents.table.entries(), 'INCIDENT', 'CREATED', valueOfRow),
+    toEvents(state.timers.table.entries(), 'TIMER', 'CREATED', valueOfRow),
+    toEvents(state.messages.table.entries(), 'MESSAGE', 'PUBLISHED', valueOfRow),
     reservationRecords(state.runIds.table.entries(), moment),
-    tell(state.messageSubscriptions.table.entries(), 'MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(state.processMessageSubscriptions.table.entries(), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(state.messageStarts.table.entries(), 'MESSAGE_START_EVENT_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(state.signalSubscriptions.table.entries(), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(state.conditionalSubscriptions.table.entries(), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(withItems(state.batchOperations), 'BATCH_OPERATION', 'CREATED', ({ value, items }) => ({ ...value, items: items(pagedItems) })),
+    toEvents(state.messageSubscriptions.table.entries(), 'MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(state.processMessageSubscriptions.table.entries(), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(state.messageStarts.table.entries(), 'MESSAGE_START_EVENT_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(state.signalSubscriptions.table.entries(), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(state.conditionalSubscriptions.table.entries(), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(withItems(state.batchOperations), 'BATCH_OPERATION', 'CREATED', ({ value, items }) => ({
+      ...value,
+      items: items(pagedItems),
+    })),
   ]);
 }
 
 /** Returns events that describe the instances of an INSTANCE_MOVE ARRIVED, in the order of {@link instanceRecords}. */
 export function arrivedRecords(arrived: Moment & { readonly value: Value<'INSTANCE_MOVE'> }): Records {
-  const tell = tellAt(arrived);
+  const toEvents = eventsAt(arrived);
   const { rows } = arrived.value;
   const keyed = <R extends { readonly key: number }>(list: readonly R[]): (readonly [number, R])[] => list.map((row) => [row.key, row]);
   const running: RunningRows = {
@@ -153,18 +162,18 @@ export function arrivedRecords(arrived: Moment & { readonly value: Value<'INSTAN
   };
   return chain([
     runningRecords(running, arrived),
-    tell(keyed(rows.creations), 'PROCESS_INSTANCE_CREATION', 'CREATED', valueOfRow),
-    tell(keyed(rows.suspensions), 'INSTANCE_SUSPENSION', 'SUSPENDED', valueOfRow),
-    tell(keyed(rows.incidents), 'INCIDENT', 'CREATED', valueOfRow),
-    tell(keyed(rows.timers), 'TIMER', 'CREATED', valueOfRow),
-    tell(keyed(rows.subscriptions), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(keyed(rows.signals), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(keyed(rows.conditions), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(keyed(rows.creations), 'PROCESS_INSTANCE_CREATION', 'CREATED', valueOfRow),
+    toEvents(keyed(rows.suspensions), 'INSTANCE_SUSPENSION', 'SUSPENDED', valueOfRow),
+    toEvents(keyed(rows.incidents), 'INCIDENT', 'CREATED', valueOfRow),
+    toEvents(keyed(rows.timers), 'TIMER', 'CREATED', valueOfRow),
+    toEvents(keyed(rows.subscriptions), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(keyed(rows.signals), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
+    toEvents(keyed(rows.conditions), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
   ]);
 }
 
 function reservationRecords(rows: Iterable<readonly [number, ReservationRow]>, moment: Moment): Records {
-  return tellAt(moment)(rows, 'MESSAGE', 'PUBLISHED', ({ value }) => messageOfReservation(value));
+  return eventsAt(moment)(rows, 'MESSAGE', 'PUBLISHED', ({ value }) => messageOfReservation(value));
 }
 
 function suspensionsOf({ suspensions }: State, ofInstances: boolean): readonly (readonly [number, SuspensionRow])[] {
@@ -189,24 +198,24 @@ interface RunningRows {
 }
 
 function runningRecords({ elements, variables, jobs, entries, userTasks }: RunningRows, moment: Moment): Records {
-  const tell = tellAt(moment);
+  const toEvents = eventsAt(moment);
   const scopes = new Map(elements);
   const allJobs = [...jobs];
   return chain([
     plainRunRecords(allJobs, moment),
-    tell(scopes, 'PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', elementValue),
-    tell(variables, 'VARIABLE', 'CREATED', (row) => {
+    toEvents(scopes, 'PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', elementValue),
+    toEvents(variables, 'VARIABLE', 'CREATED', (row) => {
       const scope = scopes.get(row.scopeKey);
       return valueTypes.VARIABLE.codec.complete({ ...row, ...(scope && ownerOf(scope)) });
     }),
-    tell(
+    toEvents(
       allJobs.filter(([, { input }]) => input === undefined),
       'JOB',
       jobIntent,
       (row) => jobValue(row, moment),
     ),
-    tell(entries, 'JOURNAL_ENTRY', ({ value }) => (value.order === 0 ? 'OPENED' : 'SETTLED'), valueOfRow),
-    tell(userTasks, 'USER_TASK', 'CREATED', valueOfRow),
+    toEvents(entries, 'JOURNAL_ENTRY', ({ value }) => (value.order === 0 ? 'OPENED' : 'SETTLED'), valueOfRow),
+    toEvents(userTasks, 'USER_TASK', 'CREATED', valueOfRow),
   ]);
 }
 
@@ -229,7 +238,7 @@ function valueOfRow<V>({ value }: { readonly value: V }): V {
 }
 
 /** The members of a record that differ from one event to the next. */
-interface Told {
+interface EventFields {
   readonly position: number;
   readonly timestampMs: number;
   readonly key: number;
@@ -238,9 +247,9 @@ interface Told {
   readonly value: object;
 }
 
-function* events<R>(rows: readonly (readonly [number, R])[], tell: (row: R, key: number) => Told): Records {
+function* events<R>(rows: readonly (readonly [number, R])[], fieldsOf: (row: R, key: number) => EventFields): Records {
   for (const [rowKey, row] of rows) {
-    const { position, timestampMs, key, valueType, intent, value } = tell(row, rowKey);
+    const { position, timestampMs, key, valueType, intent, value } = fieldsOf(row, rowKey);
     yield {
       position,
       sourcePosition: -1,

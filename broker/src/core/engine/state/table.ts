@@ -161,7 +161,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
     const before = this.#set(key, row);
     if (before !== undefined && this.#payloadOf) this.#undoLog.drop(this.#payloadOf(before), this.#payloadOf(row));
     this.#undoLog.record(this, key, before);
-    this.#tell(key, before, row);
+    this.#notify(key, before, row);
   }
 
   delete(key: K): void {
@@ -169,7 +169,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
     if (before === undefined) return this.#require(key);
     if (this.#payloadOf) this.#undoLog.drop(this.#payloadOf(before), '');
     this.#undoLog.record(this, key, before);
-    this.#tell(key, before, undefined);
+    this.#notify(key, before, undefined);
   }
 
   /** From now on, rows may be in the store only. Reading or changing one of them stops the step. */
@@ -205,7 +205,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   restore(key: number | string, row: object | undefined): void {
     const before = row === undefined ? this.#remove(key as K) : this.#set(key as K, row as R);
-    this.#tell(key as K, before, row as R | undefined);
+    this.#notify(key as K, before, row as R | undefined);
   }
 
   /** Puts a row that came from the store: neither undone with the step nor stored again. Returns it with all members. */
@@ -215,7 +215,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
     const before = cell?.row;
     if (cell !== undefined) cell.row = row;
     this.#weigh(cell ?? this.#add(key, row, false));
-    this.#tell(key, before, row);
+    this.#notify(key, before, row);
     return row;
   }
 
@@ -223,7 +223,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   unload(key: K): void {
     const cell = this.#take(key);
     if (cell !== undefined) this.#unmark(cell);
-    this.#tell(key, cell?.row, undefined);
+    this.#notify(key, cell?.row, undefined);
   }
 
   /**
@@ -358,7 +358,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
     cell.place = STORED;
   }
 
-  #tell(key: K, before: R | undefined, after: R | undefined): void {
+  #notify(key: K, before: R | undefined, after: R | undefined): void {
     for (const watcher of this.#watchers) watcher(key, before, after);
   }
 }

@@ -12,13 +12,13 @@ import { grpcError } from './grpc-error.ts';
 import { callerOf } from './guarded-services.ts';
 
 /**
- * Returns the gRPC handler of an RPC. `tellsPosition` sends {@link POSITION_HEADER}, for responses
+ * Returns the gRPC handler of an RPC. `sendsPosition` sends {@link POSITION_HEADER}, for responses
  * that have no member for it.
  */
 export function commandHandler<Request, Response>(
   rpc: CommandRpc<Request, Response>,
   context: ServiceContext,
-  { tellsPosition = false } = {},
+  { sendsPosition = false } = {},
 ): UnaryHandler<Request, Response> {
   return (call, respond) => {
     context.submit(rpc, call.request, {
@@ -29,7 +29,7 @@ export function commandHandler<Request, Response>(
       },
       answer: (result, written) => {
         if (isProblem(result)) respond(grpcError(result), undefined, pushbackOf(result));
-        else respond(null, result, tellsPosition && written !== undefined ? positionTrailer(written) : undefined);
+        else respond(null, result, sendsPosition && written !== undefined ? positionTrailer(written) : undefined);
       },
     });
   };

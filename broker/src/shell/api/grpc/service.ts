@@ -53,16 +53,16 @@ export interface Service<Definition extends ServiceDefinition = ServiceDefinitio
   readonly definition: Definition;
   readonly bindings: Readonly<Record<string, AnyBinding>>;
   /** See {@link commandHandler}. */
-  readonly tellsPosition: boolean;
+  readonly sendsPosition: boolean;
 }
 
 /** It does not compile if a method has no row, no handler, or a handler that does not fit its row or its messages. */
 export function service<Definition extends ServiceDefinition>(
   definition: Definition,
   bindings: NoInfer<Bindings<Definition>>,
-  { tellsPosition = false } = {},
+  { sendsPosition = false } = {},
 ): Service<Definition> {
-  return { definition, bindings: bindings as unknown as Service['bindings'], tellsPosition };
+  return { definition, bindings: bindings as unknown as Service['bindings'], sendsPosition };
 }
 
 /** Binds a method with one response to a function. */
@@ -86,7 +86,7 @@ export interface ProxyParts {
 
 /** Makes the handlers of a broker, or with `proxy` those of a proxy. */
 export function handlersOf<Definition extends ServiceDefinition>(
-  { definition, bindings, tellsPosition }: Service<Definition>,
+  { definition, bindings, sendsPosition }: Service<Definition>,
   ...[context, proxy]: [GatewayContext] | [ServiceContext, ProxyParts]
 ): HandlersOf<Definition> {
   const handlerOf = (binding: AnyBinding, { fleet }: Operation, path: string): unknown => {
@@ -96,7 +96,7 @@ export function handlersOf<Definition extends ServiceDefinition>(
     if ('inProxy' in binding)
       return proxy === undefined ? binding.inBroker(context as GatewayContext) : binding.inProxy(context, () => proxy.restAddress());
     if ('method' in binding) return unaryHandler((request: never, requester) => context.query(binding, request, requester));
-    return commandHandler(binding as CommandRpc<never, unknown>, context, { tellsPosition });
+    return commandHandler(binding as CommandRpc<never, unknown>, context, { sendsPosition });
   };
   const handlers = Object.entries(bindings).map(([name, binding]) => {
     const path = definition[name]?.path ?? name;

@@ -227,7 +227,7 @@ async function answerOperation({ request, response, url, caller }: Asked, option
     signal: gone.signal,
     written: writesOf(request.socket),
     forgetWritten: () => forgetWrites(request.socket),
-    answeredWith: (freshness) => tellFreshness(response, freshness),
+    answeredWith: (freshness) => setFreshnessHeaders(response, freshness),
   };
   const content = operation.bodyType === undefined ? asUtf8(body) : body;
   const reply = await (isForOwnTasks && caller !== undefined
@@ -249,7 +249,7 @@ function reserveUntilSent(response: ServerResponse, { body = '' }: RestReply): v
 }
 
 /** Sets the headers about the age of an answer. Several answers are as old as the oldest one. */
-function tellFreshness(response: ServerResponse, { behindMs, completeSince, missingClusters = [], isNarrowed }: Freshness): void {
+function setFreshnessHeaders(response: ServerResponse, { behindMs, completeSince, missingClusters = [], isNarrowed }: Freshness): void {
   if (response.headersSent) return;
   response.setHeader(BEHIND_HEADER, Math.max(Math.round(behindMs), Number(response.getHeader(BEHIND_HEADER) ?? 0)));
   if (completeSince !== null) response.setHeader(COMPLETE_SINCE_HEADER, completeSince);

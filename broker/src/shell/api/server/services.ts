@@ -63,7 +63,7 @@ import type { ServiceHost } from '../wire/calls.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
 
-export const zeebeService = service(gatewayService, rpcs, { tellsPosition: true });
+export const zeebeService = service(gatewayService, rpcs, { sendsPosition: true });
 
 const services = [
   zeebeService,

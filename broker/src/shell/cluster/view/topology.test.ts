@@ -42,7 +42,7 @@ class TestMember {
       contactPoints: ['m0:1', 'm9:1'],
       describe: () => this.#describe(),
       confirmsLead: async () => this.isLeadConfirmed,
-      partitionsTold: ({ partitionCount, routedCount }) => {
+      partitionCountsReceived: ({ partitionCount, routedCount }) => {
         this.partitionCount = Math.max(this.partitionCount, partitionCount);
         this.routedCount = Math.max(this.routedCount, routedCount);
       },

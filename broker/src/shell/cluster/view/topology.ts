@@ -34,7 +34,7 @@ export interface TopologyOptions extends Pick<RivalParts, 'confirmsLead'> {
   /** Returns what this member says about itself now. Called often. */
   describe(): MemberProperties;
   /** Called with the numbers that another member has told. They may be old. */
-  partitionsTold(counts: PartitionCounts): void;
+  partitionCountsReceived(counts: PartitionCounts): void;
   readonly log: Logger;
 }
 
@@ -235,7 +235,7 @@ export class Topology {
     if (status === 'alive' || status === 'suspect') this.#reachable.set(id, properties);
     else this.#reachable.delete(id);
     peers.setAddress(id, address);
-    if (id !== peers.id) this.#options.partitionsTold(properties);
+    if (id !== peers.id) this.#options.partitionCountsReceived(properties);
     if (id === peers.id || known?.status === status) return;
     if (status === 'dead') log.warn({ member: id, address, status }, 'a member does not answer and counts as dead');
     else log.info({ member: id, address, status }, 'a member has a new status');

@@ -221,11 +221,11 @@ export class ExporterThread {
   }
 
   /** Only for an exporter of alerts. */
-  tellUnserved(types: readonly UnservedJobs[]): void {
+  reportUnserved(types: readonly UnservedJobs[]): void {
     if (!this.#isPaused) this.#send({ kind: 'unserved', types });
   }
 
-  tellFailing(types: readonly FailingJobs[]): void {
+  reportFailing(types: readonly FailingJobs[]): void {
     if (!this.#isPaused) this.#send({ kind: 'failing', types });
   }
 

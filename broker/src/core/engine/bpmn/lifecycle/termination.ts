@@ -7,7 +7,7 @@ import { type RecordOf, type Rejection, rejection } from '../../../protocol/reco
 import type { Value } from '../../../protocol/value-types.ts';
 import { job } from '../../../protocol/values/job.ts';
 import { endedJob, revokeJob } from '../../jobs/jobs.ts';
-import { tellJobOfCancellation } from '../../journal/calls.ts';
+import { notifyJobOfCancellation } from '../../journal/calls.ts';
 import { withdrawEntries } from '../../journal/journal.ts';
 import { contextOf, type ElementContext, instanceValue } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
@@ -152,7 +152,7 @@ export function finishTermination(context: ElementContext): void {
   if (context.element.keepsCompensation) keepCompensation(context);
   const pending = pendingBoundary(context);
   if (context.instance.flowScopeKey < 0) {
-    tellJobOfCancellation(context);
+    notifyJobOfCancellation(context);
     p.instanceEnd.terminated(p, context.key);
   }
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_TERMINATED', context.key, context.value);

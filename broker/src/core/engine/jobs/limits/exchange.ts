@@ -5,18 +5,18 @@ import { takeGrants } from './borrower.ts';
 import { type Grants, openReserves, takeRequests } from './lender.ts';
 import { sendNotes } from './link.ts';
 
-export function tellLender(p: Processing, notes: readonly PermitNote[]): void {
+export function sendToLender(p: Processing, notes: readonly PermitNote[]): void {
   if (notes.length === 0) return;
   if (p.config.partitionId === LENDER_PARTITION_ID) answerBorrower(p, LENDER_PARTITION_ID, notes);
   else sendNotes(p, LENDER_PARTITION_ID, notes);
 }
 
 export function answerBorrower(p: Processing, partitionId: number, notes: readonly PermitNote[]): void {
-  tellBorrowers(p, takeRequests(p, partitionId, notes));
-  for (const note of notes) if (note.isAdoption) tellBorrowers(p, openReserves(p, note));
+  sendToBorrowers(p, takeRequests(p, partitionId, notes));
+  for (const note of notes) if (note.isAdoption) sendToBorrowers(p, openReserves(p, note));
 }
 
-export function tellBorrowers(p: Processing, grants: Grants): void {
+export function sendToBorrowers(p: Processing, grants: Grants): void {
   for (const [partitionId, notes] of grants) {
     if (partitionId === LENDER_PARTITION_ID) takeGrants(p, notes);
     else sendNotes(p, partitionId, notes);

@@ -7,7 +7,7 @@ import type { Limit } from '../../state/job-limits.ts';
 import { byTurn, type LaneRow, Round, type Turns } from '../../state/job-turns.ts';
 import type { State } from '../../state/state.ts';
 import { returnDue } from './borrower.ts';
-import { tellLender } from './exchange.ts';
+import { sendToLender } from './exchange.ts';
 import { assignBuckets } from './job-keys.ts';
 
 /** Jobs that one activation moves to their buckets after a limit was set, changed or removed. */
@@ -54,7 +54,7 @@ export function selectJobs(p: Processing, type: string, tenantIds: readonly stri
 
 function selectFromLanes(p: Processing, type: string, tenantIds: readonly string[], max: number): Selection {
   // Otherwise a busy worker would take each slot again before another partition gets it.
-  tellLender(p, returnDue(p));
+  sendToLender(p, returnDue(p));
   const queues = tenantIds.flatMap((tenantId) => {
     const places = servedTurns(p.state, tenantId, type).flatMap((turns) => turns.first() ?? []);
     return places.sort(byTurn).map(({ group }) => group.turns);

@@ -36,14 +36,14 @@ export function follow(p: Processing, { key, requestId, value: { after, seen } }
     p.answer(answer);
     return undefined;
   }
-  const expire = (oldKey: number): void => tell(p, oldKey, true);
+  const expire = (oldKey: number): void => notify(p, oldKey, true);
   return addWatch(p, p.followers, key, { requestId, tenantId: page.tenantId, after, seen }, expire);
 }
 
 /** Must be called at the end of a step. */
-export function tellFollowers(p: Processing): void {
+export function notifyFollowers(p: Processing): void {
   if (p.followers.size === 0) return;
-  for (const key of new Set(p.records.flatMap((record) => instancesOf(p, record)))) tell(p, key, false);
+  for (const key of new Set(p.records.flatMap((record) => instancesOf(p, record)))) notify(p, key, false);
 }
 
 function instancesOf({ state }: Processing, record: AnyRecord): readonly number[] {
@@ -60,7 +60,7 @@ function hasNews(page: OutputPage, { after, seen }: Pick<Watch, 'after' | 'seen'
 }
 
 /** All who wait for an instance have seen the same, because any other reader is answered at once. */
-function tell(p: Processing, key: number, isExpired: boolean): void {
+function notify(p: Processing, key: number, isExpired: boolean): void {
   const [first, ...others] = p.followers.get(key) ?? [];
   if (first === undefined) return;
   const answer = answerOf(p, key, first.after ?? 0);

@@ -14,7 +14,7 @@ import type { CopySender } from './copy-sender.ts';
 const ANSWER_MS_MAX = 10_000;
 
 /** What a broker tells the others of its history. */
-type ToldHistory = ResponseOf<'history'>;
+type ReportedHistory = ResponseOf<'history'>;
 
 /** The connection of this broker to the others. */
 interface Connection {
@@ -42,7 +42,7 @@ export class RemoteHistory implements OtherReplicas {
     return [...followers, leader].filter((id) => id !== undefined && id !== this.#nodeId).map(String);
   }
 
-  look(broker: string, partitionId: number): Promise<ToldHistory | Problem> {
+  look(broker: string, partitionId: number): Promise<ReportedHistory | Problem> {
     return this.#connection.requests.ask(broker, 'history', { partitionId }, ANSWER_MS_MAX);
   }
 
@@ -57,7 +57,7 @@ export class RemoteHistory implements OtherReplicas {
   /** Gives the history of this broker to others. Answers and sender are undefined without a read model. */
   serve(answers: LocalAnswers | undefined, sender: CopySender | undefined, clusterId: number): void {
     const { requests, peers } = this.#connection;
-    const own = async (partitionId: number): Promise<ToldHistory | Problem> => {
+    const own = async (partitionId: number): Promise<ReportedHistory | Problem> => {
       const history = await answers?.history(partitionNumber(clusterId, partitionId));
       if (isProblem(history)) return history;
       return { ...(history ?? { position: 0, completeSinceMs: 0 }), isKept: answers !== undefined };
@@ -75,11 +75,11 @@ export class RemoteHistory implements OtherReplicas {
 }
 
 /** Whether another broker has all that this one has, or no other broker keeps a history. */
-export function isCopied(own: ToldHistory | Problem, others: readonly (ToldHistory | Problem)[]): boolean {
+export function isCopied(own: ReportedHistory | Problem, others: readonly (ReportedHistory | Problem)[]): boolean {
   // The read model is starting.
   if (isProblem(own)) return false;
   if (own.position === 0) return true;
-  const known = others.filter((history): history is ToldHistory => !isProblem(history));
+  const known = others.filter((history): history is ReportedHistory => !isProblem(history));
   if (known.some(({ position, completeSinceMs }) => position > 0 && completeSinceMs <= own.completeSinceMs)) return true;
   return known.length > 0 && known.length === others.length && !known.some(({ isKept }) => isKept);
 }

@@ -46,7 +46,7 @@ export class ChangeNotices {
     this.#listeners.add(listener);
     this.#stopFollowingList ??= this.#clusters.onChange(() => {
       this.#adjust();
-      this.#tell();
+      this.#notify();
     });
     this.#adjust();
     return () => {
@@ -73,7 +73,7 @@ export class ChangeNotices {
     const stream = cluster.channel.stream(QueriesService.watchChanges, {
       message: ({ behindMs, completeSince, hasChanged }: WatchChangesResponse) => {
         watch.freshness = { behindMs, completeSince: completeSince === '' ? null : completeSince };
-        if (hasChanged) this.#tell();
+        if (hasChanged) this.#notify();
       },
       ended: () => {
         watch.freshness = undefined;
@@ -85,7 +85,7 @@ export class ChangeNotices {
     stream.end();
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -11,7 +11,7 @@ const MALFORMED = refuse(status.INVALID_ARGUMENT, `the header ${ON_BEHALF_OF_HEA
 type Rights = Omit<AccessRule, 'who'>;
 
 /** What a proxy says about a caller. `rights` are those that the rules of the proxy give. */
-interface Told {
+interface SentCaller {
   readonly name: string;
   readonly groups: readonly string[];
   readonly proof?: 'token' | 'session' | undefined;
@@ -25,8 +25,13 @@ export function onBehalfOfText(caller: Caller): string {
   let text = texts.get(caller);
   if (text === undefined) {
     const { name, groups, proof } = caller;
-    const told: Told = { name, groups, proof, rights: caller.rules.map(({ may, processes, tenants }) => ({ may, processes, tenants })) };
-    texts.set(caller, (text = Buffer.from(JSON.stringify(told)).toString('base64url')));
+    const sent: SentCaller = {
+      name,
+      groups,
+      proof,
+      rights: caller.rules.map(({ may, processes, tenants }) => ({ may, processes, tenants })),
+    };
+    texts.set(caller, (text = Buffer.from(JSON.stringify(sent)).toString('base64url')));
   }
   return text;
 }
@@ -36,9 +41,9 @@ export function onBehalfOfText(caller: Caller): string {
  * widen the other's limits. `rules` is undefined in a cluster without `--access`.
  */
 export function callerOnBehalf(text: string, rules: readonly AccessRule[] | undefined): Caller | Refusal {
-  const told = read(text);
-  if (told === undefined) return MALFORMED;
-  const { name, groups, proof, rights } = told;
+  const sent = read(text);
+  if (sent === undefined) return MALFORMED;
+  const { name, groups, proof, rights } = sent;
   const both = rules === undefined ? rights : rulesOf(name, groups, rules).flatMap((own) => rights.flatMap((other) => common(own, other)));
   const granted = both.map((rule) => ({ ...rule, who: ['*'] }));
   return new Caller(name, groups, granted, proof);
@@ -55,15 +60,15 @@ function shared(left: readonly string[] | undefined, right: readonly string[] | 
   return left === undefined || right === undefined ? (left ?? right) : left.filter((one) => right.includes(one));
 }
 
-function read(text: string): Told | undefined {
+function read(text: string): SentCaller | undefined {
   try {
-    const told = JSON.parse(Buffer.from(text, 'base64url').toString()) as Told;
+    const sent = JSON.parse(Buffer.from(text, 'base64url').toString()) as SentCaller;
     const isValid =
-      typeof told.name === 'string' &&
-      areTexts(told.groups) &&
-      [undefined, 'token', 'session'].includes(told.proof) &&
-      told.rights.every(({ may, processes = [], tenants = [] }) => [may, processes, tenants].every(areTexts));
-    return isValid ? told : undefined;
+      typeof sent.name === 'string' &&
+      areTexts(sent.groups) &&
+      [undefined, 'token', 'session'].includes(sent.proof) &&
+      sent.rights.every(({ may, processes = [], tenants = [] }) => [may, processes, tenants].every(areTexts));
+    return isValid ? sent : undefined;
   } catch {
     return undefined;
   }

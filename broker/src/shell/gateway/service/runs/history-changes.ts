@@ -110,7 +110,7 @@ function sinceEver(last: LastChanges): Map<number, number> {
 async function keepAsking(probe: Probe, first: LastChanges, context: ServiceContext, onEnd: () => void): Promise<void> {
   // Otherwise the next change of any run would wake all watches of the runs that have changed last, however long ago.
   for (const { partition, timeMs } of first.values())
-    tell(probe, new Map(first), await changesIn(probe, partition, timeMs, timeMs, SHARED_RUNS.perPage));
+    notify(probe, new Map(first), await changesIn(probe, partition, timeMs, timeMs, SHARED_RUNS.perPage));
   for (let before = first, looks = 1, pauseMs = PAUSE_MS.usual; probe.listeners.all.size > 0; looks++) {
     const notice = nextNotice(context);
     await sleep(context.timers, pauseMs);
@@ -122,7 +122,7 @@ async function keepAsking(probe: Probe, first: LastChanges, context: ServiceCont
       break;
     }
     if (isBeyond(found, before)) {
-      const isConcerned = tell(probe, found, await changesBetween(probe, before, found));
+      const isConcerned = notify(probe, found, await changesBetween(probe, before, found));
       [before, looks, pauseMs] = [found, 0, isConcerned ? PAUSE_MS.usual : PAUSE_MS.unconcerned];
     } else {
       pauseMs = PAUSE_MS.usual;
@@ -144,7 +144,7 @@ async function silenceOfLeaders(context: ServiceContext): Promise<Refusal | unde
 }
 
 /** Returns whether a listener was concerned. `found` must be a new object: see {@link News}. */
-function tell(probe: Probe, found: LastChanges, changes: readonly Change[]): boolean {
+function notify(probe: Probe, found: LastChanges, changes: readonly Change[]): boolean {
   const { listeners } = probe;
   probe.found = found;
   let isTold = false;
