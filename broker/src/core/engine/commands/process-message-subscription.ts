@@ -11,7 +11,7 @@ import { reportFullQueue } from '../bpmn/suspension/full-queues.ts';
 import { withholdAnswer } from '../fleet/move/subscriptions.ts';
 import { overflowOf } from '../journal/entries.ts';
 import { settleEntry } from '../journal/journal.ts';
-import { settleIfPutOff } from '../journal/time-outs.ts';
+import { settleIfPostponed } from '../journal/time-outs.ts';
 import { liveWaitFor, passSubscriptions } from '../journal/waits.ts';
 import { contextOf, type ElementContext } from '../processing/element-context.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
@@ -37,7 +37,7 @@ function created(p: Processing, command: Command): Rejection | undefined {
   const found = find(p, command.value);
   if (found?.row.state !== 'CREATING' || found.row.value.revision !== command.value.revision) return undefined;
   const { elementInstanceKey, entryKey } = p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', found.key, found.row.value).value;
-  if (entryKey >= 0) settleIfPutOff(p, elementInstanceKey, entryKey);
+  if (entryKey >= 0) settleIfPostponed(p, elementInstanceKey, entryKey);
   return undefined;
 }
 

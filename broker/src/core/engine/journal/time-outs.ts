@@ -31,8 +31,8 @@ function timeOutCall(p: Processing, key: number, call: Entry): void {
   noteCanceledChildren(p, call.jobKey, [call.calledInstanceKey]);
 }
 
-/** A subscription of a wait has found no stored message. Ends the wait if its time-out was put off for that answer. */
-export function settleIfPutOff(p: Processing, elementInstanceKey: number, entryKey: number): void {
+/** A subscription of a wait has found no stored message. Ends the wait if its time-out was postponed for that answer. */
+export function settleIfPostponed(p: Processing, elementInstanceKey: number, entryKey: number): void {
   const { elements, journals, timers, timeline } = p.state;
   elements.require(elementInstanceKey);
   const entry = journals.openEntry(entryKey);

@@ -136,9 +136,9 @@ export class Replica implements Partition, CommittedLog {
 
   refreshStatus: Partition['refreshStatus'] = () => Promise.resolve();
 
-  onCommit: CommittedLog['onCommit'] = (listener, isPatient) => {
-    if (!isPatient) this.#loop?.wake(); // Events may wait for the next command.
-    return this.consensus.onCommit(listener, isPatient);
+  onCommit: CommittedLog['onCommit'] = (listener, acceptsDelay) => {
+    if (!acceptsDelay) this.#loop?.wake(); // Events may wait for the next command.
+    return this.consensus.onCommit(listener, acceptsDelay);
   };
 
   stateHash: Partition['stateHash'] = () =>

@@ -141,12 +141,12 @@ function pack(p: Processing, planned: Move): Move {
 }
 
 function seal(p: Processing, row: DepartureRow, due: Move): undefined {
-  const isPatient = p.nowMs < row.sinceMs + row.value.timeoutMs;
+  const hasTimeLeft = p.nowMs < row.sinceMs + row.value.timeoutMs;
   const root = rootOfMove(p, row.value.processInstanceKey);
   if (root === undefined) return refuse(p, row, obstacle('ENDED', 'it has ended before it could move'));
   if (due.obstacle !== 'NONE') return refuse(p, row, obstacle(due.obstacle, due.reason));
   // See `follow-ups.ts`.
-  if (due.attempt !== row.sent.retries) return isPatient ? undefined : refuse(p, row, busy('it runs without a pause'));
+  if (due.attempt !== row.sent.retries) return hasTimeLeft ? undefined : refuse(p, row, busy('it runs without a pause'));
   // The list or the routing may have changed since the start.
   const target = chooseTarget(p, root, row.value);
   if ('obstacle' in target) return refuse(p, row, target);
@@ -155,8 +155,8 @@ function seal(p: Processing, row: DepartureRow, due: Move): undefined {
   const passing = passingObstacle(p, move);
   // Only this partition can answer a caller that waits for the listeners of a user task.
   const mayBeAwaited = move.rows.userTasks.some(({ state }) => state === 'ASSIGNING' || state === 'UPDATING' || state === 'COMPLETING');
-  if (isPatient && passing !== undefined) subscribeAtTarget(p, move.clusterId, move.rows);
-  if (isPatient && (passing !== undefined || mayBeAwaited)) return void p.emit('INSTANCE_MOVE', 'POSTPONED', keyOf(move), {});
+  if (hasTimeLeft && passing !== undefined) subscribeAtTarget(p, move.clusterId, move.rows);
+  if (hasTimeLeft && (passing !== undefined || mayBeAwaited)) return void p.emit('INSTANCE_MOVE', 'POSTPONED', keyOf(move), {});
   if (passing !== undefined) return refuse(p, row, passing);
   p.emitWhole('INSTANCE_MOVE', 'SEALED', keyOf(move), move);
   askTarget(p, move, true);

@@ -316,8 +316,8 @@ export class Consensus implements Replication {
   /**
    * Calls the listener whenever more is committed, and returns its removal. Unless it `isPatient`, the leader commits events without delay.
    */
-  onCommit(listener: () => void, isPatient: boolean): () => void {
-    this.#readers.set(listener, !isPatient);
+  onCommit(listener: () => void, acceptsDelay: boolean): () => void {
+    this.#readers.set(listener, !acceptsDelay);
     return () => this.#readers.delete(listener);
   }
 

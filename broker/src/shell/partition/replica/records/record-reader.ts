@@ -22,7 +22,7 @@ export interface CommittedLog {
    * Calls the listener whenever more is committed. Returns a function that removes it. For a patient
    * listener, events may wait some milliseconds for the next command.
    */
-  onCommit(listener: () => void, isPatient: boolean): () => void;
+  onCommit(listener: () => void, acceptsDelay: boolean): () => void;
 }
 
 /** A record reader over the log of one partition. */
@@ -105,7 +105,7 @@ function* decode(batches: readonly LogBatch[], from: number): Generator<DecodedR
 }
 
 /** Resolves when there are committed entries from `position` on, or when the signal aborts. */
-export function committedFrom(committed: CommittedLog, position: number, signal: AbortSignal, isPatient: boolean): Promise<void> {
+export function committedFrom(committed: CommittedLog, position: number, signal: AbortSignal, acceptsDelay: boolean): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted || position <= committed.committedPosition) return resolve();
     const done = (): void => {
@@ -113,7 +113,7 @@ export function committedFrom(committed: CommittedLog, position: number, signal:
       signal.removeEventListener('abort', done);
       resolve();
     };
-    const stop = committed.onCommit(done, isPatient);
+    const stop = committed.onCommit(done, acceptsDelay);
     signal.addEventListener('abort', done);
   });
 }
