@@ -5,7 +5,6 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
-import { job } from '../../../protocol/values/job.ts';
 import { endedJob, revokeJob } from '../../jobs/jobs.ts';
 import { notifyJobOfCancellation } from '../../journal/calls.ts';
 import { withdrawEntries } from '../../journal/journal.ts';

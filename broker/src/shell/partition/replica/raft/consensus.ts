@@ -314,7 +314,8 @@ export class Consensus implements Replication {
   }
 
   /**
-   * Calls the listener whenever more is committed, and returns its removal. Unless it `isPatient`, the leader commits events without delay.
+   * Calls the listener whenever more is committed, and returns its removal. Unless it `acceptsDelay`, the leader commits events without
+   * delay.
    */
   onCommit(listener: () => void, acceptsDelay: boolean): () => void {
     this.#readers.set(listener, !acceptsDelay);
