@@ -8,7 +8,10 @@ import type { SiteSettings } from '../format/marks.ts';
 import type { Compress } from '../format/objects.ts';
 import type { ArchiveStore } from '../stores/archive-store.ts';
 
-export type ArchivedReplica = Pick<Exclude<OpenedPartition, Problem>, 'partition' | 'committedLog' | 'retentions' | 'storedState' | 'state'>;
+export type ArchivedReplica = Pick<
+  Exclude<OpenedPartition, Problem>,
+  'partition' | 'committedLog' | 'retentions' | 'storedState' | 'state'
+>;
 
 export interface ArchiveSettings {
   /** Time between two bases, in milliseconds. Multiples of it count, so all partitions take theirs together. */
