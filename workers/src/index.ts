@@ -73,6 +73,7 @@ export type {
   CallTarget,
   ChildOptions,
   ChildOutcome,
+  ChildUndoOption,
   DurableCalls,
   DurableContext,
   KeyOption,

@@ -12,3 +12,6 @@ export function checkEdition(option: unknown): void {
   if (option !== undefined && option !== FORMAT)
     throw invalidArgument(`Expected edition to be ${FORMAT}, but got ${JSON.stringify(option)}. Remove the option, which has no effect`);
 }
+
+/** The format that a call with an undo names in its place, so that a broker which would ignore the undo refuses the call. */
+export const FORMAT_OF_CALL_WITH_UNDO = 2028;

@@ -24,6 +24,9 @@ function stepOptionsOf({ key, attempts, timeoutMs, backoffMs, undoUrl }) {
   return { key, attempts, timeout: timeoutMs, backoff: { from: backoffMs, to: backoffMs }, undo };
 }
 
+const childUndoOf = (undoUrl) =>
+  undoUrl && ((result, { id, signal, input }) => get(`${undoUrl}${hex(id)}/${hex(`${input.name}=${result.done}`)}`, signal));
+
 async function loop({ name, branches }, job, ctx) {
   const values = [];
   for (let round = job.variables[name] ?? 0; round < branches.length; round++) {
@@ -33,8 +36,8 @@ async function loop({ name, branches }, job, ctx) {
   return values;
 }
 
-async function callAll({ name, job, inputs, concurrency, key }, ctx) {
-  const outcomes = await ctx.callAll(name, job, inputs, { concurrency, key });
+async function callAll({ name, job, inputs, concurrency, key, undoUrl }, ctx) {
+  const outcomes = await ctx.callAll(name, job, inputs, { concurrency, key, undo: childUndoOf(undoUrl) });
   return outcomes.map(({ value, reason }) => (reason ? { error: reason.type ?? reason.name } : { result: value }));
 }
 
@@ -59,7 +62,7 @@ function act(action, job, ctx) {
   if (op === 'step') return ctx.step(name, (step) => runStep(action, job, ctx, step), stepOptionsOf(action));
   if (op === 'sleep') return ctx.sleep(name, ms, { key });
   if (op === 'wait') return ctx.waitFor(name, { correlationKey: 'key', timeout: ms, key });
-  if (op === 'call') return ctx.call(name, { job: action.job ?? 'other' }, action.variables ?? { n: 1 }, { key });
+  if (op === 'call') return ctx.call(name, { job: action.job ?? 'other' }, action.variables ?? { n: 1 }, { key, undo: childUndoOf(action.undoUrl) });
   if (op === 'callAll') return callAll(action, ctx);
   if (op === 'receive') return ctx.receive(action.names, { timeout: ms });
   if (op === 'restart') return ctx.restart(action.variables);

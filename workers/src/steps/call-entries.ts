@@ -4,9 +4,9 @@ import type { EnqueueOptions, JobDefinition } from '@millrace/client';
 import { checkNames, encodeVariables, type NamesOf, parseJson, stringifyJson, timeToWire } from '@millrace/client/internal';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
-import { delayMs, type Opening, remainingMs, safe } from './entries.ts';
+import { delayMs, hasUndo, type Opening, remainingMs, safe } from './entries.ts';
 import { byCodePoint, shown } from './names.ts';
-import type { CallAllOptions, ChildOptions } from './steps.ts';
+import type { CallAllOptions, ChildOptions, ChildUndoOption } from './steps.ts';
 
 export type Call = Extract<Opening, { readonly kind: 'call' }>;
 type Definition = JobDefinition<unknown, unknown, unknown>;
@@ -35,13 +35,13 @@ export function callOf(
   variables: object | undefined,
   tenantId: string,
   onExhausted: ChildOptions['onExhausted'],
-  options?: ChildOptions,
+  given?: ChildOptions & ChildUndoOption,
 ): Call {
-  const called = calledBy(target);
-  if (typeof called !== 'string') return callOfJob(called, variables, tenantId, options ?? {}, onExhausted);
-  if (Object.keys(options ?? {}).some((name) => name !== 'key'))
+  const [called, { undo, ...options }] = [calledBy(target), given ?? {}];
+  if (typeof called !== 'string') return { ...callOfJob(called, variables, tenantId, options, onExhausted), hasUndo: hasUndo(undo) };
+  if (Object.keys(options).some((name) => name !== 'key'))
     throw new TypeError(`Expected options only for a job, but '${called}' is a process`);
-  return { kind: 'call', processId: called, variables: encodeVariables(variables) };
+  return { kind: 'call', processId: called, variables: encodeVariables(variables), hasUndo: hasUndo(undo) };
 }
 
 /** A checksum would let the broker guess sealed inputs, so `isSealed` leaves it out. */
@@ -50,7 +50,7 @@ export function callAllOf(
   given: unknown,
   tenantId: string,
   isSealed: boolean,
-  { concurrency, ...options }: CallAllOptions = {},
+  { concurrency, undo, ...options }: CallAllOptions & ChildUndoOption = {},
 ): Call {
   const called = calledBy(typeof target === 'string' ? { job: target } : target);
   if (typeof called === 'string') throw new TypeError(`Expected a job, but '${called}' is a process. Use ctx.call for each`);
@@ -62,6 +62,7 @@ export function callAllOf(
   const digest = isSealed ? 0 : inputs.reduce((sum, input) => crc32(`${withSortedKeys(parseJson(input))}\n`, sum), 0);
   return {
     ...call,
+    hasUndo: hasUndo(undo),
     all: { inputs, total: inputs.length, offset: 0, concurrency: Math.floor(Math.min(concurrency ?? 0, inputs.length)), digest },
   };
 }

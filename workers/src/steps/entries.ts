@@ -31,19 +31,17 @@ export interface Tries {
 /** A label is part of the name of an entry. */
 const LABEL_LENGTH_MAX = 200;
 
-const once: Tries = { attempts: 1, pauseMs: () => 0 };
+export const SINGLE_TRY: Tries = { attempts: 1, pauseMs: () => 0 };
 
 /** `ofJob` applies to a step without `attempts`. Default: one try. */
 export function triesOf(code: unknown, given: (StepOptions & UndoOption) | undefined, ofJob?: StepOptions): Tries {
   if (typeof code !== 'function') throw new TypeError(`Expected a function, such as () => send(mail), but got ${shown(code)}`);
-  if (given === undefined && ofJob === undefined) return once;
+  if (given === undefined && ofJob === undefined) return SINGLE_TRY;
   const options = given === undefined ? {} : given;
   const hasOwnAttempts = options.attempts !== undefined;
   const { attempts = ofJob?.attempts ?? 1, backoff = hasOwnAttempts ? {} : (ofJob?.backoff ?? {}) } = options;
   checkNames('options of a step', options, stepOptionNames);
   checkNumber('attempts', attempts, 1);
-  if (options.undo !== undefined && typeof options.undo !== 'function')
-    throw new TypeError(`Expected a function as undo, such as (hold) => release(hold), but got ${shown(options.undo)}`);
   if (typeof backoff !== 'object') throw new TypeError(`Expected a backoff such as { from: '1s', to: '1m' }, but got ${shown(backoff)}`);
   checkNames('options of a backoff', backoff, { from: true, to: true });
   const givenToMs = backoff.to === undefined ? undefined : durationMs(backoff.to);
@@ -56,9 +54,16 @@ export function triesOf(code: unknown, given: (StepOptions & UndoOption) | undef
     attempts: Math.floor(attempts),
     hasOwnAttempts,
     timeoutMs,
-    undo: options.undo,
+    undo: hasUndo(options.undo) && options.undo,
     pauseMs: (failures) => exponentialBackoffMs({ firstMs: fromMs, maxMs: toMs }, failures - 1),
   };
+}
+
+/** The value for the field of an entry, which is left out unless it is true. Throws unless `undo` is a function or undefined. */
+export function hasUndo(undo: unknown): true | undefined {
+  if (undo === undefined) return undefined;
+  if (typeof undo === 'function') return true;
+  throw new TypeError(`Expected a function as undo, such as (hold) => release(hold), but got ${shown(undo)}`);
 }
 
 /** The wait that a step's error asks for, in milliseconds. */

@@ -86,12 +86,12 @@ export class Execution {
   readonly undoing: Undoing | undefined;
   readonly old: OldJournal | undefined;
 
-  constructor(journal: Journal, scope: AttemptScope, ctx: JobContext, onIdle: () => void, onEnd: (end: Outcome) => void) {
+  constructor(journal: Journal, jobId: string, scope: AttemptScope, ctx: JobContext, onIdle: () => void, onEnd: (end: Outcome) => void) {
     this.#journal = journal;
     this.#scope = scope;
     this.#onIdle = onIdle;
     this.#onEnd = onEnd;
-    this.undoing = journal.isUndoing ? new Undoing(journal, ctx) : undefined;
+    this.undoing = journal.isUndoing ? new Undoing(journal, jobId, scope, ctx) : undefined;
     this.old = journal.isOld ? new OldJournal(journal, this.#unread, scope.stepRules.trial === 'dry') : undefined;
     this.#replayedCount = journal.settled.length;
     this.#seesCheckpoint = journal.hasStepCheckpoint;
@@ -311,7 +311,9 @@ export class Execution {
     if (this.old && !this.#new.some((one) => this.#waiting.has(idOf(one.entry)) && (one.run || one.entry.kind === 'call')))
       this.old.pass(position);
     this.#noteActivity();
-    if (!hasLost(request.operation)) request.onSettled(entry);
+    // A fan-out that the end of the run has stopped is in the journal only for its undo. The handler goes on waiting for it.
+    if (this.undoing && entry.fanOut && entry.failure) this.#waiting.set(idOf(entry), request);
+    else if (!hasLost(request.operation)) request.onSettled(entry);
   }
 
   /** A handler that waits for nothing of ours is busy with its own code, and has the time limits of its task. */
@@ -321,7 +323,7 @@ export class Execution {
 
   #undo(undoing: Undoing): void {
     if (!undoing.isReady) return this.#giveUpLater(() => undoing.refusal());
-    if (!undoing.hasBegun) void undoing.run(this, this.#scope, this.#stopped.signal).then((end) => this.#end(end));
+    if (!undoing.hasBegun) void undoing.run(this, this.#stopped.signal).then((end) => this.#end(end));
   }
 
   /** Opens what is new, and then starts the steps: they may cause a message, or depend on a patch. */

@@ -16,10 +16,10 @@ import type { Journal } from './journal.ts';
 import { DEPRECATED_PATCH, entryName, type Identity } from './names.ts';
 import { CHECKPOINT_BETWEEN_STEPS, type OldJournal } from './old-journal.ts';
 import { asFinal, refusalOf } from './refusal.ts';
-import { checkInputs, resultOf } from './results.ts';
+import { hasSameInputs, resultOf } from './results.ts';
 import { entryOfTry, runTry, StepArgument, type StepCode, type StepEntry } from './step-code.ts';
 import { endsTries, errorOf, journalFailureOf, retryMarkOf, StepFailed } from './step-failed.ts';
-import type { ChildOutcome, KeyOption, PatchOptions, ReceiveOptions, StepOptions } from './steps.ts';
+import type { ChildOutcome, ChildUndoOption, KeyOption, PatchOptions, ReceiveOptions, StepOptions } from './steps.ts';
 import { FORGOTTEN, never, Use } from './use.ts';
 
 type Kind = JournalEntry['kind'];
@@ -29,6 +29,9 @@ type OnSettled = (entry: JournalEntry) => void;
 const RACE_DEPTH_MAX = 16;
 /** Causes can form a cycle. */
 const CAUSES_MAX = 16;
+
+const OTHER_INPUTS =
+  'Its inputs differ from those with which its jobs have run. Make them in a step, or of the input of the run, in a fixed order';
 
 export class Operations {
   readonly #execution: Execution;
@@ -53,7 +56,7 @@ export class Operations {
   #hasStepResult = false;
 
   constructor(journal: Journal, job: Job, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
-    this.#execution = new Execution(journal, scope, ctx, () => this.#onIdle(), onEnd);
+    this.#execution = new Execution(journal, job.id ?? job.key, scope, ctx, () => this.#onIdle(), onEnd);
     this.#old = this.#execution.old;
     this.#journal = journal;
     this.#scope = scope;
@@ -80,10 +83,12 @@ export class Operations {
   }
 
   /** A sleep, wait or call. `describe` throws for bad arguments. */
-  open(kind: Kind, name: string, options: KeyOption | undefined, describe: () => Opening): Promise<unknown> {
+  open(kind: Kind, name: string, options: (KeyOption & ChildUndoOption) | undefined, describe: () => Opening): Promise<unknown> {
     return this.#operation(kind, name, (operation, onSettled) => {
       const whole = entryName(kind, name, options?.key);
-      this.#open(operation, kind === 'sleep' ? this.#next(kind, whole) : this.#unique(operation, kind, whole), describe(), onSettled);
+      const [identity, opening] = [kind === 'sleep' ? this.#next(kind, whole) : this.#unique(operation, kind, whole), describe()];
+      this.#execution.undoing?.noteCall(identity, opening, options?.undo);
+      this.#open(operation, identity, opening, onSettled);
     });
   }
 
@@ -259,7 +264,7 @@ export class Operations {
     this.#pending.delete(operation);
     if (opening && failure?.type === 'JournalFull') return this.#execution.refuse(refusalOf(use.label, failure.message));
     try {
-      if (opening) checkInputs(opening, entry);
+      if (opening && !hasSameInputs(opening, entry)) throw new Error(OTHER_INPUTS);
       const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope.codec);
       if (entry.fanOut && !failure)
         for (const child of value as ChildOutcome<unknown>[]) if (child.status === 'rejected') this.#failures.set(child.reason, entry);
@@ -318,7 +323,7 @@ export class Operations {
           return undefined;
         }
       };
-      execution.undoing?.note(step, { name, id, tries });
+      execution.undoing?.noteStep(step, name, id, tries);
       // The code keeps the asynchronous context of the handler, such as its span.
       const context = new AsyncResource('millrace.step');
       const entry = await new Promise<JournalEntry>((onSettled) =>

@@ -31,16 +31,11 @@ export function resultOf(
   return entry.kind === 'call' && !entry.failure ? resultOfCall(value) : value;
 }
 
-/** Throws unless a fan-out has the inputs with which its jobs have run. */
-export function checkInputs(opening: Opening, { fanOut, failure }: JournalEntry): void {
-  if (opening.kind !== 'call') return;
+/** Whether a call in the handler fits its entry: a fan-out must have the inputs with which its jobs have run. */
+export function hasSameInputs(opening: Opening, { fanOut, failure }: JournalEntry): boolean {
+  if (opening.kind !== 'call') return true;
   const { all } = opening;
-  const isSame =
-    all && fanOut
-      ? all.total === fanOut.total && (all.digest === fanOut.digest || all.digest === 0 || fanOut.digest === 0)
-      : !fanOut && (!all || failure !== undefined);
-  if (!isSame)
-    throw new Error(
-      'Its inputs differ from those with which its jobs have run. Make them in a step, or of the input of the run, in a fixed order',
-    );
+  return all && fanOut
+    ? all.total === fanOut.total && (all.digest === fanOut.digest || all.digest === 0 || fanOut.digest === 0)
+    : !fanOut && (!all || failure !== undefined);
 }

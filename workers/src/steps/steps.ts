@@ -33,6 +33,16 @@ export interface UndoOption<Result = unknown> {
   readonly undo?: (result: Result, step: RunningStep) => unknown;
 }
 
+/** The compensation of a called job or process. */
+export interface ChildUndoOption<Result = unknown, Input = unknown> {
+  /**
+   * Takes back the work of a child that has completed, when the calling run is canceled or ends as failed. It runs in the caller's
+   * worker, at least once for each such child, with its result and its `input` as JSON has them, and with the attempts of the
+   * caller. A child that has not completed undoes its own steps instead. Only for runs. Default: none.
+   */
+  readonly undo?: (result: Result, child: RunningStep & { readonly input: Input }) => unknown;
+}
+
 /** How a step is found, and how it is tried before the handler sees its failure. */
 export interface StepOptions extends KeyOption {
   /** Limits each try. Then its `signal` aborts, and it fails with the type `TimeoutError`. Default: no limit. */
@@ -129,14 +139,14 @@ export interface Steps {
   };
   /**
    * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with
-   * `StepFailed` if it is canceled or ends as failed. An incident keeps the caller waiting. `options` but `key` are for a job, and
-   * override those of its definition.
+   * `StepFailed` if it is canceled or ends as failed. An incident keeps the caller waiting. `options` but `key` and `undo` are for a
+   * job, and override those of its definition.
    */
   readonly call: <O extends object | void = Variables, Given = object>(
     name: string,
     target: CallTarget | JobDefinition<unknown, O, Given> | { readonly job: JobDefinition<unknown, O, Given> },
     variables?: NoInfer<Given>,
-    options?: ChildOptions,
+    options?: ChildOptions & NoInfer<ChildUndoOption<Jsonified<O>, object extends Given ? Variables : Jsonified<Given>>>,
   ) => Promise<Jsonified<O>>;
 }
 
@@ -204,7 +214,7 @@ export interface DurableCalls extends Steps {
     name: string,
     job: string | JobDefinition<unknown, O, Given> | { readonly job: string | JobDefinition<unknown, O, Given> },
     inputs: readonly NoInfer<Given>[],
-    options?: CallAllOptions,
+    options?: CallAllOptions & NoInfer<ChildUndoOption<Jsonified<O>, object extends Given ? Variables : Jsonified<Given>>>,
   ) => Promise<ChildOutcome<Jsonified<O>>[]>;
 }
 

@@ -1,41 +1,56 @@
-/** Undoes the steps of a run that was canceled or has failed for good. A replay of its handler supplies their code. */
+/**
+ * Runs the undos of a run that was canceled or has failed for good. The journal says which steps and calls have an undo, but not its
+ * code, so the handler is first replayed until it has passed each of these functions again.
+ */
 
-import type { NewJournalEntry } from '@millrace/client';
+import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import type { JobContext } from '../job/context.ts';
 import { failureOf } from '../job/errors.ts';
 import { type FailOutcome, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
-import { askedPauseMs, type Tries } from './entries.ts';
+import { askedPauseMs, type Opening, SINGLE_TRY, type Tries } from './entries.ts';
 import { idOf, type Journal } from './journal.ts';
 import { type Identity, sequelOf } from './names.ts';
 import { refusalOf } from './refusal.ts';
-import { storedValue } from './results.ts';
+import { hasSameInputs, resultOf, storedValue } from './results.ts';
 import { type EndedTry, runTry, StepArgument, type StepCode } from './step-code.ts';
 import { endsTries, journalFailureOf, retryMark, retryMarkOf } from './step-failed.ts';
+import type { ChildUndoOption } from './steps.ts';
 
+/** Tells the broker that all undos have run, which ends the run. */
 const FINISHED: NewJournalEntry = { kind: 'step', name: 'millrace:undone', occurrence: 1, value: '', undo: 'finished' };
 
-/** In the message of a failed undo. */
+/** How many of the remaining undos the message of a failed one names. */
 const NAMED_UNDOS_MAX = 10;
 
-/** A step as the handler has asked for it. `id` is its idempotency key. */
-type Undoable = { readonly name: string; readonly id: string; readonly tries: Tries };
+/** The undo of one step or one child. */
+interface Undo {
+  readonly name: string;
+  readonly idempotencyKey: string;
+  /** The journal entry that records its success. */
+  readonly record: Identity;
+  readonly tries: Tries;
+  readonly code: StepCode;
+}
 
 export class Undoing {
   readonly #journal: Journal;
+  readonly #jobId: string;
+  readonly #scope: AttemptScope;
   readonly #ctx: JobContext;
-  /** The steps that are not undone yet, the last first. */
-  readonly #due = new Map<string, { readonly name: string; readonly value: string; readonly mark: Identity }>();
-  readonly #supplied = new Map<string, Undoable>();
+  /** The entries that need an undo, by id, the last first. */
+  readonly #due = new Map<string, { readonly entry: JournalEntry; readonly position: number }>();
+  /** For those that the replay has reached, a function that lists their undos. The outcomes of a fan-out are read only later. */
+  readonly #supplied = new Map<string, () => readonly Undo[]>();
   hasBegun = false;
 
-  constructor(journal: Journal, ctx: JobContext) {
+  constructor(journal: Journal, jobId: string, scope: AttemptScope, ctx: JobContext) {
     this.#journal = journal;
+    this.#jobId = jobId;
+    this.#scope = scope;
     this.#ctx = ctx;
-    for (const [position, entry] of [...journal.settled.entries()].reverse()) {
-      const mark = sequelOf(entry.name, 'undo', position);
-      if (entry.hasUndo && journal.positionOf(idOf(mark)) === undefined) this.#due.set(idOf(entry), { ...entry, mark });
-    }
+    for (const [position, entry] of [...journal.settled.entries()].reverse())
+      if (entry.hasUndo && !this.#isRecorded(sequelOf(entry.name, 'undo', position))) this.#due.set(idOf(entry), { entry, position });
   }
 
   /** The handler has supplied each undo, and is not needed any more. */
@@ -43,40 +58,72 @@ export class Undoing {
     return this.#supplied.size === this.#due.size;
   }
 
-  note(step: Identity, undoable: Undoable): void {
-    if (undoable.tries.undo && this.#due.has(idOf(step))) this.#supplied.set(idOf(step), undoable);
+  /** The replay has reached a try of a step. `stepId` is the idempotency key of the step. */
+  noteStep(step: Identity, name: string, stepId: string, tries: Tries): void {
+    const [due, { undo }] = [this.#due.get(idOf(step)), tries];
+    if (!due || !undo) return;
+    const code: StepCode = (running) => undo(storedValue({ name, value: due.entry.value }, this.#scope.codec), running);
+    const record = sequelOf(due.entry.name, 'undo', due.position);
+    this.#supplied.set(idOf(step), () => [{ name, idempotencyKey: `${stepId}:undo`, record, tries, code }]);
   }
 
-  /** For a handler that gets no further before it is ready. */
+  /** The replay has reached a call or fan-out. With other inputs than at first, its undo would take back the wrong items. */
+  noteCall(call: Identity, opening: Opening, undo: ChildUndoOption['undo']): void {
+    const due = this.#due.get(idOf(call));
+    if (!due || !undo || opening.kind !== 'call' || !hasSameInputs(opening, due.entry)) return;
+    // Their JSON texts, because the handler may have changed its objects by the time of the undo.
+    const [{ entry, position }, inputs] = [due, opening.all?.inputs ?? [opening.variables]];
+    const undoOf = (child: JournalEntry, index: number): Undo => {
+      const name = `${entry.name}#${index}`;
+      const result = () => resultOf(name, child, undefined, this.#scope.codec);
+      const input = () => storedValue({ name, value: inputs[index] || '{}' }, this.#scope.codec);
+      return {
+        name: entry.fanOut ? name : entry.name,
+        idempotencyKey: `${this.#jobId}:${name}:${entry.occurrence}:undo`,
+        record: sequelOf(entry.name, entry.fanOut ? `undo ${index}` : 'undo', position),
+        tries: SINGLE_TRY,
+        code: ({ id, signal }) => undo(result(), { id, signal, input: input() }),
+      };
+    };
+    const children = () => this.#journal.outcomes.get(entry) ?? [entry];
+    this.#supplied.set(idOf(call), () => children().flatMap((child, index) => (child.failure ? [] : undoOf(child, index))));
+  }
+
+  /** The failure for a handler that gets no further before it has supplied each undo. */
   refusal(): FailOutcome {
-    const [, missing] = [...this.#due].findLast(([id]) => !this.#supplied.has(id)) ?? [];
+    const { kind, name } = [...this.#due].findLast(([id]) => !this.#supplied.has(id))?.[1].entry ?? {};
     const remedy = 'Deploy code that does. If the run has an incident, retry it, or cancel it again to end it without undo';
-    return refusalOf('to end the run', `The handler does not reach the step '${missing?.name}' with its undo. ${remedy}`);
+    const inputs = kind === 'call' ? ' and the same inputs' : '';
+    return refusalOf('to end the run', `The handler does not reach the ${kind} '${name}' with its undo${inputs}. ${remedy}`);
   }
 
-  /** Never rejects. After the last write, the job counts as parked. */
-  async run(owner: object, scope: AttemptScope, signal: AbortSignal): Promise<Outcome> {
+  /** Runs the undos that the journal has not recorded, the last first. Never rejects. After the last write, the job counts as parked. */
+  async run(owner: object, signal: AbortSignal): Promise<Outcome> {
     this.hasBegun = true;
-    for (const [key, { value, mark }] of this.#due) {
+    const scope = this.#scope;
+    const all = [...this.#due.keys()].flatMap((id) => this.#supplied.get(id)?.().toReversed() ?? []);
+    const pending = all.filter(({ record }) => !this.#isRecorded(record));
+    for (const [index, undo] of pending.entries()) {
       scope.checkLease();
       if (scope.isDraining || signal.aborted) return outcome.giveBack();
-      const { name, id, tries } = this.#supplied.get(key) as Undoable;
-      const code: StepCode = (running) => tries.undo?.(storedValue({ name, value }, scope.codec), running);
-      const ended = await runTry(owner, scope, `${name} (undo)`, code, new StepArgument(`${id}:undo`, () => signal), tries);
-      if (ended.hasFailed) return this.#afterFailure(name, ended, tries, signal);
-      if (!signal.aborted) await this.#write({ ...mark, kind: 'step', value: '', durationMs: ended.durationMs });
-      if (this.#journal.positionOf(idOf(mark)) === undefined) return outcome.giveBack();
+      const { name, idempotencyKey, record, tries, code } = undo;
+      const ended = await runTry(owner, scope, `${name} (undo)`, code, new StepArgument(idempotencyKey, () => signal), tries);
+      if (ended.hasFailed) return this.#afterFailure(undo, pending.slice(index), ended, signal);
+      if (!signal.aborted) await this.#write({ ...record, kind: 'step', value: '', durationMs: ended.durationMs });
+      if (!this.#isRecorded(record)) return outcome.giveBack();
     }
     await this.#write(FINISHED);
     return outcome.giveBack();
   }
 
-  /** The journal counts the tries of a step that has its own `attempts`. Any other undo uses the job's. */
-  async #afterFailure(name: string, { result, durationMs }: EndedTry, tries: Tries, signal: AbortSignal): Promise<Outcome> {
-    const { settled } = this.#journal;
+  /**
+   * The undo of a step with its own `attempts` has as many tries, which the journal counts. Any other undo fails the attempt of the job.
+   * `remaining` begins with the undo that has failed.
+   */
+  async #afterFailure({ name, tries }: Undo, remaining: readonly Undo[], ended: EndedTry, signal: AbortSignal): Promise<Outcome> {
+    const [{ settled }, { result, durationMs }] = [this.#journal, ended];
     const [end, failure] = [outcomeOfError(result), journalFailureOf(result)];
-    const message = `The undo of '${name}' failed: ${failureOf(result)}`;
-    const last = outcome.fail(this.#withRemedy(message), { retries: 0, cause: result });
+    const last = outcome.fail(withRemedy(`The undo of '${name}' failed: ${failureOf(result)}`, remaining), { retries: 0, cause: result });
     const count = settled.length - settled.findLastIndex((entry) => retryMarkOf(entry) !== true);
     const isRetried = count < tries.attempts;
     if (!tries.hasOwnAttempts || endsTries(failure) || signal.aborted)
@@ -85,15 +132,18 @@ export class Undoing {
     return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result, this.#ctx)) } : last;
   }
 
-  #withRemedy(problem: string): string {
-    const left = [...this.#due.values()].filter(({ mark }) => this.#journal.positionOf(idOf(mark)) === undefined);
-    const names = left.slice(0, NAMED_UNDOS_MAX).map(({ name }) => `'${name}'`);
-    if (left.length > names.length) names.push(`${left.length - names.length} more`);
-    return `${problem.replace(/\.$/, '')}. Fix the cause and retry the run. Canceling it now ends it without the undo of ${names.join(', ')}`;
+  #isRecorded(record: Identity): boolean {
+    return this.#journal.positionOf(idOf(record)) !== undefined;
   }
 
   async #write(entry: NewJournalEntry): Promise<void> {
     this.#journal.write([entry], false);
     await this.#journal.writing;
   }
+}
+
+function withRemedy(problem: string, remaining: readonly Undo[]): string {
+  const names = remaining.slice(0, NAMED_UNDOS_MAX).map(({ name }) => `'${name}'`);
+  if (remaining.length > names.length) names.push(`${remaining.length - names.length} more`);
+  return `${problem.replace(/\.$/, '')}. Fix the cause and retry the run. Canceling it now ends it without the undo of ${names.join(', ')}`;
 }

@@ -39,9 +39,9 @@ export class HandlerJournal {
     return input;
   }
 
-  /** Returns whether there are steps that the next delivery will undo. */
+  /** Returns whether there are steps or calls that the next delivery will undo. */
   beginUndoing(): boolean {
-    return (this.#broker.isUndoing = this.#broker.settled.some(({ hasUndo }) => hasUndo));
+    return this.#broker.beginUndoing();
   }
 
   /** Resolves when the job is not parked any more, or with the reason why it would be for ever. */

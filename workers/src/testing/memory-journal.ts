@@ -63,6 +63,8 @@ type Call = Extract<NewJournalEntry, { readonly kind: 'call' }>;
 
 const WITHDRAWN = { type: 'Lost', code: '', message: 'Another operand has won the race' };
 
+const STOPPED = { type: 'Canceled', code: '', message: 'The fan-out was stopped before this child had ended' };
+
 const failedBy = (error: unknown): End => ({
   value: BpmnError.is(error) ? encodeVariables(error.variables) : '',
   failure: journalFailureOf(error),
@@ -85,6 +87,8 @@ export class MemoryJournal {
   /** The open receives, with their names. */
   readonly #receives = new Map<Key, readonly string[]>();
   readonly #outcomes: End[][] = [];
+  /** For each call with an undo: adds to its end what the undo needs, if a child has completed. */
+  readonly #withUndo = new Map<Key, (end: End) => End>();
   readonly #races = new Map<Key, NonNullable<NewJournalEntry['race']>>();
   readonly #decided = new Set<string>();
   /** The JSON text of the input with which the run begins anew. */
@@ -160,6 +164,17 @@ export class MemoryJournal {
     return { settled, parked, nextDueInMs: this.dueInMs, edition: FORMAT };
   }
 
+  /** Closes the open entries, as the end of the run does. Returns whether the next delivery has something to undo. */
+  beginUndoing(): boolean {
+    for (const key of this.open) {
+      const end = this.#withUndo.get(key)?.({ value: '', failure: STOPPED });
+      if (end?.hasUndo) this.#settled.push({ ...key, ...end });
+    }
+    this.#open.clear();
+    this.isParked = false;
+    return (this.isUndoing = this.#settled.some(({ hasUndo }) => hasUndo));
+  }
+
   settleDue(): void {
     const due = [...this.#open].filter(([, dueMs]) => dueMs <= this.#now()).sort(([, one], [, other]) => one - other);
     const failure = { type: 'TimeoutError', message: 'The called job has not ended within its timeout', code: '' };
@@ -205,7 +220,7 @@ export class MemoryJournal {
     }
   }
 
-  #addCall(key: Key, { name, jobType: job, processId: process, variables, restarts, all, timeoutMs }: Call): void {
+  #addCall(key: Key, { name, jobType: job, processId: process, variables, restarts, all, timeoutMs, hasUndo }: Call): void {
     const inputs = [...(this.#inputs.get(idOf(key)) ?? []).slice(0, all?.offset), ...(all?.inputs ?? [])];
     if (all && inputs.length < all.total) return void this.#inputs.set(idOf(key), inputs);
     this.#ids.add(idOf(key));
@@ -214,13 +229,19 @@ export class MemoryJournal {
     const call = async (input: string): Promise<End> => ({
       value: encodeVariables((await onCall?.({ name, job, process, variables: parseJson(input || '{}') as Variables })) ?? {}),
     });
-    if (restarts) this.restartsWith = variables || '{}';
-    else if (onCall || all?.total === 0)
-      this.#await(key, async () => {
-        if (!all) return call(variables);
-        const outcomes = await Promise.all(inputs.map((input) => call(input).catch(failedBy)));
-        return { value: '', fanOut: { number: this.#outcomes.push(outcomes), total: all.total, digest: all.digest } };
-      });
+    if (restarts) return void (this.restartsWith = variables || '{}');
+    if (!all) {
+      if (hasUndo) this.#withUndo.set(key, (end) => (end.failure ? end : { ...end, hasUndo }));
+      return onCall && this.#await(key, () => call(variables));
+    }
+    const outcomes = inputs.map((): End => ({ value: '', failure: STOPPED }));
+    const fanOut = { number: this.#outcomes.push(outcomes), total: all.total, digest: all.digest };
+    if (hasUndo) this.#withUndo.set(key, (end) => (outcomes.every(({ failure }) => failure) ? end : { ...end, fanOut, hasUndo }));
+    const runChild = async (input: string, index: number): Promise<void> => {
+      const end = await call(input).catch(failedBy);
+      if (this.#open.has(key)) outcomes[index] = end;
+    };
+    if (onCall || all.total === 0) this.#await(key, () => Promise.all(inputs.map(runChild)).then(() => ({ value: '', fanOut })));
   }
 
   #await(key: Key, answer: () => Promise<End | undefined>): void {
@@ -233,7 +254,7 @@ export class MemoryJournal {
 
   #settle(key: Key, end: End): void {
     if (!this.#open.delete(key)) return;
-    this.#settled.push({ ...key, ...end });
+    this.#settled.push({ ...key, ...(this.#withUndo.get(key)?.(end) ?? end) });
     this.#receives.delete(key);
     const { names = [], decides = false } = this.#races.get(key) ?? {};
     if (decides && !this.#hasLost(key)) {

@@ -40,7 +40,7 @@ export interface RunHandlerOptions {
   readonly edition?: 2027 | undefined;
   /** Also replays the handler between two steps. Default: false. */
   readonly strict?: boolean;
-  /** If the handler fails, or waits for something that never comes, its steps are undone as at the end of its run. Default: false. */
+  /** If the handler fails, or waits for something that never comes, its steps and calls are undone as at the end of its run. Default: false. */
   readonly undo?: boolean;
   /** Is told of each `ctx.enqueue`, which starts nothing here and gets the key '1'. What it throws fails that step. */
   readonly onEnqueue?: (run: { readonly job: string; readonly variables: Variables; readonly options: EnqueueOptions }) => unknown;

@@ -13,6 +13,7 @@ import {
 } from '@millrace/proto/v1/journal';
 import type { Transport } from '../calls/transport.ts';
 import { invalidArgument } from '../errors/errors.ts';
+import { FORMAT_OF_CALL_WITH_UNDO } from '../format.ts';
 import type { CallOptions } from '../options.ts';
 import { keyToWire } from '../values/keys.ts';
 import type { HandOverJobRequest } from './job-commands.ts';
@@ -35,7 +36,7 @@ export interface JournalEntry {
   /** JSON text of the result, or of the variables of a message or a BPMN error. Empty for none. */
   readonly value: string;
   readonly failure?: JournalFailure | undefined;
-  /** A step that is undone if its run is canceled or fails for good. */
+  /** A step, a call, or the completed children of a fan-out, which are undone if the run is canceled or fails for good. */
   readonly hasUndo?: boolean | undefined;
   /** Of a call of many jobs. `runs.outcomes` reads their outcomes by its `number`. */
   readonly fanOut?: { readonly number: number; readonly total: number; readonly digest: number } | undefined;
@@ -99,6 +100,8 @@ export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
         readonly keepCompletedMs?: number | undefined;
         readonly keepFailedMs?: number | undefined;
         readonly timeoutMs?: number | undefined;
+        /** The handler can undo each child that completes. */
+        readonly hasUndo?: boolean | undefined;
         /** In place of a call: the run begins anew with `variables`. */
         readonly restarts?: boolean | undefined;
         /** In place of `variables`: one part of the inputs of many jobs. See `CallAllEntry` in the contract. */
@@ -208,7 +211,8 @@ function entryFromWire({ kind, name, occurrence, value, failure, hasUndo, fanOut
 }
 
 function entryToWire(entry: NewJournalEntry): NewEntry {
-  const { edition, race, beganAfter } = entry;
+  const { race, beganAfter } = entry;
+  const edition = entry.kind === 'call' && entry.hasUndo ? FORMAT_OF_CALL_WITH_UNDO : entry.edition;
   const plain = kindToWire(entry);
   return edition ? { ...plain, edition, beganAfter, race: race && { ...race, names: [...race.names] } } : plain;
 }
@@ -259,6 +263,7 @@ function callToWire(entry: Extract<NewJournalEntry, { readonly kind: 'call' }>):
     keepCompletedMs: int64(entry.keepCompletedMs),
     keepFailedMs: int64(entry.keepFailedMs),
     timeoutMs: int64(entry.timeoutMs),
+    hasUndo: entry.hasUndo,
   };
 }
 

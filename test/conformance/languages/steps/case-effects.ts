@@ -28,6 +28,7 @@ export class CaseEffects {
       const { times, undo, padding, ...rest } = Object.fromEntries(members);
       const branchesOf = (plans: unknown) => (plans as ShortPlan[]).map((branch) => this.expand(branch, variables));
       const named = { op, name: subject, ...rest };
+      const childUndo = () => undo === true && { undoUrl: this.#server.add((id, value) => this.#step(id, value)) };
       switch (op) {
         case 'repeat':
           return Array.from({ length: Number(times) }, (_, round) =>
@@ -40,10 +41,10 @@ export class CaseEffects {
         case 'probe':
           return { op, url: this.#server.add(() => this.#answer(String(subject), this.probes)) };
         case 'call':
-          return { job: CHILD_TYPE, variables: { name: subject }, ...named };
+          return { job: CHILD_TYPE, variables: { name: subject }, ...named, ...childUndo() };
         case 'callAll': {
           const filler = padding === undefined ? {} : { padding: 'x'.repeat(Number(padding)) };
-          return { ...named, job: CHILD_TYPE, inputs: (rest['inputs'] as object[]).map((input) => ({ ...input, ...filler })) };
+          return { ...named, ...childUndo(), job: CHILD_TYPE, inputs: (rest['inputs'] as object[]).map((input) => ({ ...input, ...filler })) };
         }
         case 'receive':
           return { op, names: subject, ...rest };

@@ -11,7 +11,7 @@ import { sizeProblem } from '../processing/instance-limits.ts';
 import type { Processing } from '../processing/processing.ts';
 import { inheritVariable, setLocal } from '../processing/variables.ts';
 import { continueJournal } from '../runs/continued-journal.ts';
-import { type KeptChild, takeKeptChild } from '../runs/kept-children.ts';
+import { type KeptChild, takeKeptChild } from '../journal/kept-child-marks.ts';
 import { jobDefinitionWithId, startJob } from '../runs/start-job.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { Entry } from '../state/journals.ts';

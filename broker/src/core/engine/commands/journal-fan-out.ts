@@ -5,12 +5,12 @@ import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { fanOutPlan, journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
-import { childOf, outcomesFull, queueNextChild, settleChild } from '../journal/fan-out.ts';
+import { childOf, keptOutcome, outcomesFull, queueNextChild, settleChild } from '../journal/fan-out.ts';
 import { settleEntry } from '../journal/journal.ts';
 import type { ElementContext } from '../processing/element-context.ts';
 import { sizeProblem } from '../processing/instance-limits.ts';
 import type { Processing } from '../processing/processing.ts';
-import { takeKeptChild } from '../runs/kept-children.ts';
+import { takeKeptChild } from '../journal/kept-child-marks.ts';
 import { jobDefinitionWithId } from '../runs/start-job.ts';
 import { outcomesOf } from '../state/fan-out-outcomes.ts';
 import type { FanOutRows } from '../state/fan-outs.ts';
@@ -20,6 +20,8 @@ import { calledDefinition, startCalled } from './journal-call.ts';
 /** Of all fan-outs of one job. Its end deletes the rows of the children, and cancels those that run, in one step. */
 const CHILDREN_MAX = 200_000;
 const RUNNING_MAX = 10_000;
+/** The undo of each child adds an entry to the journal, which a worker gets in one message. */
+const CHILDREN_WITH_UNDO_MAX = 10_000;
 const INPUT_BYTES_MAX = 64 * 1024 * 1024;
 /** A row of inputs is closed when it has so many, or so many characters. */
 const ROW = { inputs: 100, length: 16 * 1024 };
@@ -48,9 +50,11 @@ export function addPart(context: ElementContext, draft: Entry, part: NewEntry): 
   const full = (limit: string, remedy: string): Rejection =>
     rejection('INVALID_STATE', `Expected at most ${limit} in the fan-outs of one job, but '${part.name}' needs more: ${remedy}`);
   if (fanOuts.sums.children > CHILDREN_MAX) return full(`${CHILDREN_MAX} children`, 'restart the run between smaller ones');
+  if (fanOuts.sums.childrenWithUndo > CHILDREN_WITH_UNDO_MAX)
+    return full(`${CHILDREN_WITH_UNDO_MAX} children with an undo`, 'give each child several items');
   if (fanOuts.sums.concurrency > RUNNING_MAX) return full(`${RUNNING_MAX} children at a time`, 'lower their concurrency');
   if (fanOuts.sums.inputBytes > INPUT_BYTES_MAX) return full(`${INPUT_BYTES_MAX} bytes of inputs`, 'keep large data outside of them');
-  if (entry.fanOut.total === 0) settleEntry(p, (fanOuts.get(entry.fanOutNumber) as FanOutRows).key, entry);
+  if (entry.fanOut.total === 0) settleEntry(p, (fanOuts.get(entry.fanOutNumber) as FanOutRows).key, { ...entry, hasUndo: false });
   else if (!fanOuts.lacksInputs(entry)) queueNextChild(p, entry);
   return undefined;
 }
@@ -104,7 +108,7 @@ export function continueFanOut(p: Processing, { key, value }: RecordOf<'JOURNAL_
   const rows = entry && journals.of(entry.jobKey).fanOuts.get(entry.fanOutNumber);
   if (entry === undefined || rows === undefined) return;
   if (hasRoom(entry, rows)) startChild(p, entry, rows);
-  else if (rows.running.size === 0) settleEntry(p, key, entry);
+  else if (rows.running.size === 0) settleEntry(p, key, { ...entry, hasUndo: entry.hasUndo && rows.completed > 0 });
 }
 
 function hasRoom({ fanOut }: Entry, { children, running }: FanOutRows): boolean {
@@ -118,8 +122,8 @@ function startChild(p: Processing, entry: Entry, rows: FanOutRows): void {
   const child = journalEntry.codec.complete(childOf(p, entry, rows.children.size));
   const value = takeInput(p, rows);
   const kept = takeKeptChild(p, child);
-  if (kept?.result !== undefined)
-    return settleChild(p, p.nextKey(), child, { ...kept.failure, value: kept.result === 'null' ? '' : kept.result });
+  const outcome = keptOutcome(kept);
+  if (outcome !== undefined) return settleChild(p, p.nextKey(), child, outcome);
   const full = tooLarge ? { isFailed: true, failureType: 'JournalFull', failureMessage: tooLarge.problem } : outcomesFull(p, entry.jobKey);
   if (full !== undefined) return settleChild(p, p.nextKey(), child, full);
   const called = jobDefinitionWithId(p, entry.tenantId, entry.target);

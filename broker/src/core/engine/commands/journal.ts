@@ -255,11 +255,11 @@ function noteProgress(p: Processing, jobKey: number): void {
 }
 
 function refuseOversize({ p, instance }: ElementContext, jobKey: number): Rejection | undefined {
-  const { settledCount, openCount, bytes: allBytes, keptChildBytes, undoing } = p.state.journals.of(jobKey);
+  const { settledCount, openCount, bytes: allBytes, keptChildBytes, undoing, fanOuts } = p.state.journals.of(jobKey);
   const [size, bytes] = [settledCount + openCount, allBytes - keptChildBytes];
   if (
     undoing !== undefined &&
-    size <= ENTRIES_MAX + UNDO_ROOM.entries &&
+    size <= ENTRIES_MAX + UNDO_ROOM.entries + fanOuts.sums.childrenWithUndo &&
     bytes - undoing.keptValue.length <= journalBytesMax(p) + UNDO_ROOM.bytes
   )
     return undefined;

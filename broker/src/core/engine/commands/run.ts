@@ -296,6 +296,11 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   for (const [key, open] of dropped.length === 0 ? [] : journals.of(jobKey).open())
     if (hasEdition || open.form === 'RECEIVE') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...open, openedAfter: keptBefore(open) });
   for (const entry of dropped) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', keyOf(entry), { ...entry, value: '' });
+  // A cancellation before the handler makes such a fan-out again must still undo its completed children, whose results are now in marks.
+  // So it stays open without inputs, and the worker's next write replaces it.
+  for (const entry of fromStep === '' ? dropped : [])
+    if (entry.form === 'FAN_OUT' && entry.hasUndo && !entry.isFailed)
+      p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, order: 0, endTime: -1, openedAfter: keptBefore(entry) });
   for (const [index, entry] of kept.entries())
     if (entry.order !== index + 1)
       p.emit('JOURNAL_ENTRY', 'SETTLED', keyOf(entry), {

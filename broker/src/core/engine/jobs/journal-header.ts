@@ -1,6 +1,6 @@
 /** A journal as a worker gets it with its job: `JournalState` of journal.proto, in base64. */
 import { ByteWriter } from '../../protocol/bytes.ts';
-import { ENTRY_KINDS } from '../../protocol/values/journal.ts';
+import { ENTRY_KINDS, isUndoable } from '../../protocol/values/journal.ts';
 import type { Entry, Journals } from '../state/journals.ts';
 
 /** Field numbers and wire types. */
@@ -55,7 +55,7 @@ function writeEntry(entry: Entry): void {
   writeText(entryOut, ENTRY.name, entry.name);
   writeNumber(entryOut, ENTRY.occurrence, entry.occurrence);
   writeText(entryOut, ENTRY.value, entry.value);
-  if (entry.form === 'UNDOABLE') writeNumber(entryOut, ENTRY.hasUndo, 1);
+  if (isUndoable(entry)) writeNumber(entryOut, ENTRY.hasUndo, 1);
   if (entry.form === 'FAN_OUT') {
     fanOutOut.reset();
     writeNumber(fanOutOut, FAN_OUT.number, entry.fanOutNumber);

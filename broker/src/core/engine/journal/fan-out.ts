@@ -1,9 +1,12 @@
 /** The outcomes of a fan-out. `commands/journal-fan-out.ts` opens it, and starts its children. */
 import { splitValues } from '../../protocol/entry-values.ts';
-import { fanOutPlan } from '../../protocol/values/journal.ts';
+import { fanOutPlan, journalEntry } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
+import type { FanOutRows } from '../state/fan-outs.ts';
 import type { Entry } from '../state/journals.ts';
 import { entryOfJob, type Settlement } from './entries.ts';
+import { type KeptChild, takeKeptChild } from './kept-child-marks.ts';
+import { dropMark } from './marks.ts';
 
 /** Of all fan-outs of one job. */
 const OUTCOME_BYTES_MAX = 128 * 1024 * 1024;
@@ -26,6 +29,31 @@ export function settleChild(p: Processing, key: number, child: Entry, settlement
   const outcome = outcomesFull(p, child.jobKey) ?? settlement;
   p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...child, ...outcome, order: -1, startTime: -1, calledInstanceKey: -1 });
   queueNextChild(p, child);
+}
+
+/** The outcome that a manual retry has kept for a child which does not run again. */
+export function keptOutcome(kept: KeptChild | undefined): Settlement | undefined {
+  return kept?.result === undefined ? undefined : { ...kept.failure, value: kept.result === 'null' ? '' : kept.result };
+}
+
+/**
+ * Ends an unfinished fan-out with `failure`. Unlike a withdrawal, this keeps the results of its completed children, which their undo
+ * needs. The caller must load the instances of the running children first, and cancel them afterwards.
+ */
+export function stopFanOut(p: Processing, key: number, entry: Entry, failure: Settlement): void {
+  const { journals } = p.state;
+  const journal = journals.of(entry.jobKey);
+  const rows = journal.fanOuts.get(entry.fanOutNumber) as FanOutRows;
+  // After a manual retry, a child that had completed before gets its row only when its turn comes.
+  for (let index = rows.children.size; index < entry.fanOut.total && journal.keptChildBytes > 0; index++) {
+    const child = journalEntry.codec.complete(childOf(p, entry, index));
+    const outcome = keptOutcome(takeKeptChild(p, child));
+    if (outcome !== undefined) p.emit('JOURNAL_ENTRY', 'SETTLED', p.nextKey(), { ...child, ...outcome, order: -1, startTime: -1 });
+  }
+  const unfinished = [...rows.running].map((instanceKey) => journals.calls.get(instanceKey)?.entryKey as number);
+  for (const rowKey of journals.loaded([...unfinished, ...rows.inputs.values()].sort((one, other) => one - other))) dropMark(p, rowKey);
+  const ended = { order: journal.settledCount + 1, endTime: p.nowMs, decidesRace: false, hasUndo: rows.completed > 0 };
+  p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...entry, ...failure, ...ended });
 }
 
 /** Each child starts in a command of its own, so the engine's limits of a step apply. */

@@ -13,6 +13,7 @@ import type { Entry } from '../state/journals.ts';
 import { requireAll } from '../state/table-rows.ts';
 import { noteCanceledChildren } from './ending-children.ts';
 import { overflowOf, type Settlement } from './entries.ts';
+import { stopFanOut } from './fan-out.ts';
 
 /** Settles an open entry, and offers its job again if that is parked. */
 export function settleEntry(p: Processing, key: number, entry: Entry, settlement: Settlement = {}): void {
@@ -78,7 +79,8 @@ export function withdrawLosers(p: Processing, { jobKey, races, decidesRace }: En
     if (!loser.races.includes(race)) continue;
     const called = [loser.calledInstanceKey, ...(journal.fanOuts.get(loser.fanOutNumber)?.running ?? [])].filter((one) => one >= 0);
     requireAll(p.state, called);
-    if (loser.form === 'FAN_OUT') {
+    if (journal.hasChildrenToUndo(loser)) stopFanOut(p, key, loser, LOSS);
+    else if (loser.form === 'FAN_OUT') {
       // Its inputs and outcomes go with it.
       p.emit('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...loser, value: '' });
       addLost(p, loser);

@@ -29,7 +29,8 @@ export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: num
   const journal = journals.of(jobKey);
   if (!journal.mayUndo) return false;
   const hasSteps = journal.undoableCount + journal.marks('STARTED').length > 0;
-  return hasSteps || journal.undoing !== undefined || jobs.get(jobKey)?.state === 'ACTIVATED';
+  if (hasSteps || journal.undoing !== undefined || jobs.get(jobKey)?.state === 'ACTIVATED') return true;
+  return journal.open().some(([, entry]) => journal.hasChildrenToUndo(entry));
 }
 
 /**

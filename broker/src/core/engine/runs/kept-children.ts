@@ -4,12 +4,12 @@
  */
 import { documentOfVariables } from '../../protocol/document.ts';
 import { jobIdOf } from '../../protocol/job-id.ts';
-import { callOfKeptChild, keptChildName, outcomeMarks } from '../../protocol/kept-child.ts';
+import { callOfKeptChild, outcomeMarks } from '../../protocol/kept-child.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
-import { CUT_OFF, journalEntry, type keptEntry } from '../../protocol/values/journal.ts';
+import { CUT_OFF, journalEntry } from '../../protocol/values/journal.ts';
 import { awaitingEntry } from '../journal/calls.ts';
-import type { Settlement } from '../journal/entries.ts';
+import { type KeptChild, nameOfChild } from '../journal/kept-child-marks.ts';
 import { addMark, dropMark, needsUndo } from '../journal/marks.ts';
 import { endStepCheckpoints } from '../journal/step-checkpoints.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -24,19 +24,6 @@ import { openRun } from './open-run.ts';
 /** Of one caller. Past the first, a child keeps only its idempotency key; past the second, nothing. */
 const JOURNAL_BYTES_MAX = 512 * 1024;
 const KEPT_BYTES_MAX = 1024 * 1024;
-
-/** The value of a mark. That of a child which was undone has only its target. */
-export interface KeptChild {
-  readonly target?: string;
-  readonly jobId?: string;
-  /** After a restart, the journal does not belong to the input of the call. */
-  readonly input?: string;
-  readonly checkpoint?: string;
-  readonly journal?: readonly Partial<typeof keptEntry.initial>[];
-  /** These two are of a child of a fan-out that does not run again. `result` is JSON text, and `null` if there is none. */
-  readonly failure?: Settlement;
-  readonly result?: string;
-}
 
 /** What a retry keeps of the journal of an open job. */
 export function retriedJournal(p: Processing, jobKey: number, fromStep: string): Retried<Entry> | Problem {
@@ -142,23 +129,6 @@ function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptCh
     checkpoint: documentOfVariables(variables.of(job.elementInstanceKey).values()),
     journal: [...rows, ...cutOff, ...childMarks.map((mark) => ({ ...mark, form: 'KEPT_CHILD' }) as const)],
   };
-}
-
-/** `row` is a call, or a child of a fan-out. */
-function nameOfChild({ state: { journals } }: Processing, row: Entry): string {
-  if (row.form !== 'CHILD') return keptChildName(row);
-  const call = journals.entries.get(journals.of(row.jobKey).fanOuts.get(row.fanOutNumber)?.key ?? -1)?.value as Entry;
-  return keptChildName(call, { ...call.fanOut, index: row.occurrence });
-}
-
-/** Removes and returns what is kept for a child that is about to start. */
-export function takeKeptChild(p: Processing, row: Entry): KeptChild | undefined {
-  const journal = p.state.journals.of(row.jobKey);
-  const key =
-    journal.keptChildBytes === 0 ? undefined : journal.markKeyOf('KEPT_CHILD', { kind: 'STEP', name: nameOfChild(p, row), occurrence: 1 });
-  const mark = key === undefined ? undefined : p.state.journals.entries.get(key)?.value;
-  dropMark(p, key);
-  return mark && (JSON.parse(mark.value) as KeptChild);
 }
 
 /** Drops the children of the calls after which the handler has begun this entry. A retry does not reopen those. */

@@ -8,11 +8,13 @@ import { allAttempts } from '../jobs/attempt-numbers.ts';
 import { announceJob } from '../jobs/jobs.ts';
 import { noteCanceledChildren } from '../journal/ending-children.ts';
 import { entryOfJob } from '../journal/entries.ts';
-import { withdrawEntries } from '../journal/journal.ts';
+import { stopFanOut } from '../journal/fan-out.ts';
+import { cancelCalled, withdrawEntries } from '../journal/journal.ts';
 import { needsUndo } from '../journal/marks.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
+import { requireAll } from '../state/table-rows.ts';
 import { openRun } from './open-run.ts';
 import { keepId } from './reserved-ids.ts';
 
@@ -31,6 +33,8 @@ export function beginUndo(p: Processing, key: number, ending: Ending = {}): bool
   if (journal.undoing !== undefined) return true;
   const { value } = job;
   const children = journal.calledKeys();
+  requireAll(p.state, children);
+  stopFanOutsWithUndo(p, jobKey);
   withdrawEntries(p, jobKey);
   noteCanceledChildren(p, jobKey, children);
   const entry = { ...entryOfJob(p, jobKey, value), ...ending, name: 'millrace:undoing', correlationKey: value.leaseToken };
@@ -39,6 +43,15 @@ export function beginUndo(p: Processing, key: number, ending: Ending = {}): bool
   resolveIncidents(p, value.elementInstanceKey);
   renew(p, jobKey, value);
   return true;
+}
+
+function stopFanOutsWithUndo(p: Processing, jobKey: number): void {
+  const journal = p.state.journals.of(jobKey);
+  for (const [key, entry] of journal.open().filter(([, one]) => journal.hasChildrenToUndo(one))) {
+    const running = [...(journal.fanOuts.get(entry.fanOutNumber)?.running ?? [])].sort((one, other) => one - other);
+    stopFanOut(p, key, entry, { isFailed: true, failureType: 'Canceled', failureMessage: 'The run ended before its last child.' });
+    for (const instanceKey of running) cancelCalled(p, instanceKey);
+  }
 }
 
 function renew(p: Processing, jobKey: number, job: Value<'JOB'>): void {

@@ -1,9 +1,19 @@
 /** Reads the outcomes of a fan-out from the rows of its children. */
 import { joinValues } from '../../protocol/entry-values.ts';
+import { journalEntry } from '../../protocol/values/journal.ts';
 import type { Entry, Journals } from './journals.ts';
 
 /** A retry of a run that has ended is one command, which brings the outcomes. */
 const RETRIED = { bytesMax: 1024 * 1024, childrenMax: 10_000 };
+
+/** The outcome of a child that has no row, because its fan-out was stopped before the child had ended. */
+const UNFINISHED = journalEntry.codec.complete({
+  kind: 'CALL',
+  form: 'CHILD',
+  isFailed: true,
+  failureType: 'Canceled',
+  failureMessage: 'The fan-out was stopped before this child had ended.',
+});
 
 /** The outcomes of a fan-out that has settled, in the order of the inputs. */
 export function* outcomesOf(journals: Journals, { jobKey, fanOutNumber, fanOut }: Entry, offset: number): Iterable<Entry> {
@@ -11,7 +21,7 @@ export function* outcomesOf(journals: Journals, { jobKey, fanOutNumber, fanOut }
   const keys = Array.from({ length: Math.max(0, fanOut.total - offset) }, (_, index) => children?.get(offset + index) ?? -1);
   for (const [index, key] of keys.entries()) {
     journals.paged.requireFrom(keys, index);
-    yield journals.entries.get(key)?.value as Entry;
+    yield key < 0 ? UNFINISHED : (journals.entries.get(key)?.value as Entry);
   }
 }
 

@@ -22,19 +22,21 @@ interface Rows {
   readonly children: Map<number, number>;
   /** The instances of the children that have not ended. */
   readonly running: Set<number>;
+  /** How many children have ended with a result. */
+  completed: number;
 }
 
 export type FanOutRows = Readonly<Rows>;
 
 export class FanOuts {
   readonly #byNumber = new Map<number, Rows>();
-  readonly #sums = { rows: 0, children: 0, concurrency: 0, inputBytes: 0, outcomeBytes: 0 };
+  readonly #sums = { rows: 0, children: 0, childrenWithUndo: 0, concurrency: 0, inputBytes: 0, outcomeBytes: 0 };
   /** Of the rows with data: the heap of those in memory, and the number of the others. */
   #residentBytes = 0;
   #pagedOut = 0;
 
   /** `rows`: those beside the journal. `children`: with those that have not started. `concurrency`: of the open fan-outs. */
-  get sums(): Readonly<Record<'rows' | 'children' | 'concurrency' | 'inputBytes' | 'outcomeBytes', number>> {
+  get sums(): Readonly<Record<'rows' | 'children' | 'childrenWithUndo' | 'concurrency' | 'inputBytes' | 'outcomeBytes', number>> {
     return this.#sums;
   }
 
@@ -79,17 +81,21 @@ export class FanOuts {
       inputs: new Map(),
       children: new Map(),
       running: new Set(),
+      completed: 0,
     };
     if (entry.form === 'FAN_OUT') {
       rows.key = sign > 0 ? key : -1;
       this.#sums.children += sign * fanOut.total;
+      if (entry.hasUndo) this.#sums.childrenWithUndo += sign * fanOut.total;
       if (entry.order === 0) this.#sums.concurrency += sign * Math.min(fanOut.concurrency, fanOut.total);
     } else this.#countPart(rows, key, entry, bytes, sign);
     if (rows.key < 0 && rows.inputs.size + rows.children.size === 0) this.#byNumber.delete(fanOutNumber);
     else this.#byNumber.set(fanOutNumber, rows);
   }
 
-  #countPart(rows: Rows, key: number, { form, occurrence, fanOut, calledInstanceKey }: Entry, bytes: number, sign: 1 | -1): void {
+  #countPart(rows: Rows, key: number, row: Entry, bytes: number, sign: 1 | -1): void {
+    const { form, occurrence, fanOut, calledInstanceKey } = row;
+    if (form === 'CHILD' && row.order < 0 && !row.isFailed) rows.completed += sign;
     const keys = form === 'INPUTS' ? rows.inputs : rows.children;
     if (sign > 0) keys.set(occurrence, key);
     else keys.delete(occurrence);

@@ -2,6 +2,7 @@
 
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { isUndoable } from '../../protocol/values/journal.ts';
 import { FanOuts, isFanOutPayload } from './fan-outs.ts';
 import { Mailbox } from './mailbox.ts';
 import { PagedMap } from './paged-map.ts';
@@ -133,6 +134,11 @@ export class Journal {
     return this.#marks === undefined ? [] : [...this.#marks].filter(([, mark]) => mark.form === form).sort(([one], [other]) => one - other);
   }
 
+  /** Whether an open entry is a fan-out that may have completed children to undo, perhaps from before a manual retry. */
+  hasChildrenToUndo({ hasUndo, form, fanOutNumber }: Entry): boolean {
+    return hasUndo && form === 'FAN_OUT' && (this.#keptChildBytes > 0 || (this.fanOuts.get(fanOutNumber)?.completed ?? 0) > 0);
+  }
+
   isDecided(race: string): boolean {
     return (this.#decided?.get(race) ?? 0) > 0;
   }
@@ -214,12 +220,12 @@ export class Journal {
   /** Returns whether the row is a part of the journal. */
   #countForm(key: number, entry: Entry, sign: 1 | -1): boolean {
     const { form } = entry;
+    if (isUndoable(entry)) this.#undoableCount += sign;
     if (entry.fanOutNumber > 0) (this.#fanOuts ??= new FanOuts()).count(key, entry, entryBytes(entry), sign);
     else if (form === 'UNDOING') this.#undoing = sign > 0 ? entry : undefined;
     else if (form === 'EDITION') this.#edition = sign > 0 ? Number(entry.value) : 0;
     else if (form === 'KEPT_CHILD') this.#keptChildBytes += sign * entryBytes(entry);
     else if (form === 'UNDO') this.#undoMarks += sign;
-    else if (form === 'UNDOABLE') this.#undoableCount += sign;
     else if (form === 'RECEIVE' && entry.order === 0) this.#receiveCount += sign;
     return form !== 'INPUTS' && form !== 'CHILD';
   }

@@ -112,8 +112,15 @@ export const journalEntry = valueType({
     fanOutNumber: since(4, int()),
     fanOut: since(4, fanOutPlan),
     ...raceFields,
+    /** Of a call or FAN_OUT whose handler can undo its children. A FAN_OUT loses it if it settles without a completed child. */
+    hasUndo: since(6, flag()),
   },
 });
+
+/** Whether the end of its run must undo this entry: a step or call that has succeeded, or a fan-out with a child that has. */
+export function isUndoable({ form, order, isFailed, hasUndo }: FieldValue<typeof journalEntry.codec>): boolean {
+  return order > 0 && (form === 'UNDOABLE' ? !isFailed : form === 'FAN_OUT' && hasUndo);
+}
 
 export const newEntry = shape({
   ...entryFields,
@@ -138,6 +145,8 @@ export const newEntry = shape({
   edition: since(5, int()),
   beganAfter: since(5, int(-1)),
   ...raceFields,
+  /** Of a call or fan-out whose handler can undo its children. Such a call has the form UNDOABLE. */
+  hasUndo: since(6, flag()),
 });
 export type NewEntry = FieldValue<typeof newEntry>;
 

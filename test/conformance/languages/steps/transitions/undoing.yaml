@@ -101,3 +101,78 @@
   plan: [{ step: a, undo: true }, { step: b, undo: true }, { step: c, undo: true }, receive: [never]]
   events: [expect: { state: sleeping }, cancel]
   expect: { state: incident, error: "without the undo of 'b', 'a'" }
+
+- case: completed calls are undone in order with the steps, and a failed child is not
+  event: undo ends
+  next: undoing
+  answers: { 'child b': [410], 'child y': [410], 'ship:1': [410] }
+  run: { onExhausted: fail }
+  plan:
+    - { call: first, undo: true }
+    - { step: hold, undo: true }
+    - { call: b, undo: true, caught: true }
+    - { callAll: pay, inputs: [name: x, name: y, name: z], concurrency: 1, undo: true }
+    - step: ship
+  expect:
+    state: failed
+    effects: >-
+      child first, hold:1, child b, child x, child y, child z, ship:1,
+      pay#2:1:undo of z=z, pay#0:1:undo of x=x, hold:1:undo, first#0:1:undo of first=first
+    journalHas: step pay (undo 2):5, step pay (undo 0):5, step hold (undo):3, step first (undo):2
+
+- case: the next worker goes on with the completed children of a canceled fan-out, which the handler never sees fail
+  event: worker dies
+  next: ended
+  answers: { 'child d': [hold], 'pay#1:1:undo of b=b': [hold] }
+  plan: [finally: [[{ callAll: pay, inputs: [name: a, name: b, name: c, name: d, name: e], concurrency: 1, undo: true }], [step: tidy]]]
+  events: [await: child d, cancel, await: 'pay#1:1:undo of b=b', kill]
+  expect:
+    state: canceled
+    effects: child a, child b, child c, child d, pay#2:1:undo of c=c, pay#1:1:undo of b=b, pay#1:1:undo of b=b, pay#0:1:undo of a=a
+
+- case: a failure beside an unfinished fan-out undoes its completed children and those of other branches
+  event: all undone
+  next: ended
+  run: { onExhausted: fail }
+  answers: { 'child b': [hold], 'child last': [hold], 'ship:1': [410] }
+  plan:
+    - ctxAll:
+        - [{ callAll: pay, inputs: [name: a, name: b], concurrency: 1, undo: true }]
+        - [receive: [book], { call: hotel, undo: true }, { call: last, undo: true }]
+        - [receive: [go], step: ship]
+  events: [await: child b, send: book, await: child last, send: go]
+  expect:
+    state: failed
+    effects: child a, child b, child hotel, child last, ship:1, pay#0:1:undo of a=a, hotel#0:1:undo of hotel=hotel
+
+- case: a fan-out that has lost a race is undone with its run
+  event: all undone
+  next: ended
+  answers: { 'child b': [hold] }
+  plan:
+    - ctxRace: [[ctxAll: [[{ callAll: pay, inputs: [name: a, name: b], concurrency: 1, undo: true }]]], [receive: [stop]]]
+    - step: note
+    - receive: [go]
+  events: [await: child b, send: stop, await: note:1, cancel]
+  expect: { state: canceled, effects: 'child a, child b, note:1, pay#0:1:undo of a=a' }
+
+- case: children are not undone with other inputs than they had
+  event: check refuses
+  next: ending
+  answers: { 'child b': [hold] }
+  plan: &paying [{ callAll: pay, inputs: [name: a, name: b], concurrency: 1, undo: true }]
+  events:
+    - await: child b
+    - deploy: [{ callAll: pay, inputs: [name: b, name: a], concurrency: 1, undo: true }]
+    - cancel
+    - expect: { state: handed back, error: pay, effects: 'child a, child b' }
+    - deploy: *paying
+  expect: { state: canceled, effects: 'child a, child b, pay#0:1:undo of a=a' }
+
+- case: a failed undo of a child names the children that are left
+  event: undo fails
+  next: ending
+  answers: { 'child c': [hold], 'pay#1:1:undo of b=b': [410] }
+  plan: [{ callAll: pay, inputs: [name: a, name: b, name: c], concurrency: 1, undo: true }]
+  events: [await: child c, cancel, expect: { state: incident, error: "without the undo of 'pay#1', 'pay#0'" }, retry]
+  expect: { state: canceled, effects: 'child a, child b, child c, pay#1:1:undo of b=b, pay#1:1:undo of b=b, pay#0:1:undo of a=a' }

@@ -20,6 +20,10 @@ const MESSAGE_NAMES_MAX = 100;
 const RACES_MAX = 16;
 const CONCURRENCY_DEFAULT = 100;
 const CONCURRENCY_MAX = 1_000;
+/** What a call with an undo gives as its format, so that a broker which would ignore the undo refuses the call. */
+const FORMAT_OF_CALL_WITH_UNDO = 2028;
+/** Tells the engine and the worker that a cancellation must wait for undos. A worker writes it itself only before a step. */
+const UNDO_ANNOUNCEMENT = { name: 'millrace:undo', form: 'UNDO', durationMs: 0 } as const;
 
 type Members = Partial<NewEntry> | Refusal;
 
@@ -28,6 +32,7 @@ export function checkedEntries(all: readonly proto.NewEntry[]): NewEntry[] | Ref
   for (const given of all) {
     const entry = checkedEntry(given);
     if (isProblem(entry)) return refuse(entry.code, `the entry '${cut(given.name, NAME_LENGTH_MAX)}' is invalid: ${entry.problem}`);
+    if (entry.hasUndo) entries.push(newEntry.complete({ ...UNDO_ANNOUNCEMENT, edition: entry.edition, beganAfter: entry.beganAfter }));
     entries.push(entry);
   }
   return entries;
@@ -67,7 +72,8 @@ function checkedEntry(given: proto.NewEntry): NewEntry | Refusal {
   const entry: ReturnType<typeof newEntry.copy> = newEntry.complete(members);
   entry.name = name;
   entry.occurrence = occurrence;
-  const { edition = 0, race, beganAfter = -1 } = given;
+  const { race, beganAfter = -1 } = given;
+  const edition = entry.hasUndo && given.edition === FORMAT_OF_CALL_WITH_UNDO ? EDITION : (given.edition ?? 0);
   if (edition !== 0 && edition !== EDITION) return invalid(`its edition must be ${EDITION}: a later one needs a newer broker`);
   entry.edition = edition;
   if (edition !== 0) entry.beganAfter = beganAfter;
@@ -122,7 +128,8 @@ function callOf(call: proto.CallEntry): Members {
   const value = checkedVariables(variables);
   if (isProblem(value)) return value;
   const timeoutMs = limitMs(call.timeoutMs);
-  if (processId) return { kind: 'CALL', target: processId, value, timeoutMs };
+  const undo = call.hasUndo ? ({ form: 'UNDOABLE', hasUndo: true } as const) : {};
+  if (processId) return { kind: 'CALL', target: processId, value, timeoutMs, ...undo };
   const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
   const jobOptions = {
     ...jobOptionsOf({ ...call, ...given, priority }, call.queue),
@@ -133,7 +140,7 @@ function callOf(call: proto.CallEntry): Members {
   const tags = call.tags?.values ?? newEntry.initial.tags;
   const problem = jobTypeProblem(jobType) ?? jobOptionsProblem(jobOptions) ?? queueProblem(call.queue);
   return problem === undefined
-    ? { kind: 'CALL', target: jobProcessId(jobType), value, jobType, jobOptions, tags, timeoutMs }
+    ? { kind: 'CALL', target: jobProcessId(jobType), value, jobType, jobOptions, tags, timeoutMs, ...undo }
     : invalid(problem);
 }
 

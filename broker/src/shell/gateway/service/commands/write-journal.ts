@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { ENTRY_KINDS, journal, type NewEntry } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_KINDS, isUndoable, journal, type NewEntry } from '../../../../core/protocol/values/journal.ts';
 import { JournalWritten } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { VisiblePart } from '../../../downstream/read-model/queries.ts';
 import type { Caller } from '../authorization/caller.ts';
@@ -149,6 +149,6 @@ function entryMessage(entry: Value<'JOURNAL_ENTRY'>): proto.JournalEntry {
   const failure = entry.isFailed ? { type: entry.failureType, message: entry.failureMessage, code: entry.failureCode } : undefined;
   const fanOut =
     entry.form === 'FAN_OUT' ? { number: entry.fanOutNumber, total: entry.fanOut.total, digest: entry.fanOut.digest } : undefined;
-  const hasUndo = entry.form === 'UNDOABLE' || undefined;
+  const hasUndo = isUndoable(entry) || undefined;
   return { kind: (ENTRY_KINDS.indexOf(entry.kind) + 1) as proto.EntryKind, name, occurrence, value, failure, hasUndo, fanOut };
 }
