@@ -62,7 +62,8 @@ function act(action, job, ctx) {
   if (op === 'step') return ctx.step(name, (step) => runStep(action, job, ctx, step), stepOptionsOf(action));
   if (op === 'sleep') return ctx.sleep(name, ms, { key });
   if (op === 'wait') return ctx.waitFor(name, { correlationKey: 'key', timeout: ms, key });
-  if (op === 'call') return ctx.call(name, { job: action.job ?? 'other' }, action.variables ?? { n: 1 }, { key, undo: childUndoOf(action.undoUrl) });
+  if (op === 'call')
+    return ctx.call(name, { job: action.job ?? 'other' }, action.variables ?? { n: 1 }, { key, undo: childUndoOf(action.undoUrl) });
   if (op === 'callAll') return callAll(action, ctx);
   if (op === 'receive') return ctx.receive(action.names, { timeout: ms });
   if (op === 'restart') return ctx.restart(action.variables);

@@ -14,7 +14,9 @@ test('a sealed run is checked and undone like any other', { timeout: 120_000 }, 
   const secret = { customerId: 17, iban: IBAN };
   const undone: unknown[] = [];
   const version = (sleep: string) => async (_job: Job, ctx: DurableContext) => {
-    const outcomes = await ctx.callAll('all', 'echo', [(await ctx.receive('pay')).data]);
+    const outcomes = await ctx.callAll('all', 'echo', [(await ctx.receive('pay')).data], {
+      undo: (result, { input }) => undone.push(result, input),
+    });
     await ctx.step('hold', () => outcomes, { undo: (held) => undone.push(...held) });
     await ctx.sleep(sleep, '30d');
   };
@@ -31,7 +33,7 @@ test('a sealed run is checked and undone like any other', { timeout: 120_000 }, 
   expect((await checkReplay(client, 'order', version('year'), { codec })).departures[0]?.problem).toMatch(/'month'/);
   await client.runs.cancel(key);
   await expect(client.result(key)).rejects.toMatchObject({ code: 'ABORTED' });
-  expect(undone).toEqual([{ status: 'fulfilled', value: { iban: IBAN } }]);
+  expect(undone).toEqual([{ status: 'fulfilled', value: { iban: IBAN } }, { iban: IBAN }, secret]);
 });
 
 test('sealed names repeat in an old journal, and their steps are undone', { timeout: 120_000 }, async () => {

@@ -7,17 +7,18 @@ import { LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import { jobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../../broker/src/core/protocol/values/process-instance.ts';
 
-async function start(defaults: JobDefaults) {
+async function start(defaults: JobDefaults, isInStep = false) {
   const broker = await createTestBroker({ history: true });
   onTestFinished(() => broker.close());
   const calls = { count: 0 };
+  const pay = (): void => {
+    calls.count++;
+    throw new Error('no answer');
+  };
   const serve = (): void => {
     const running = broker
       .worker()
-      .task(defineJob('pay-out', defaults), () => {
-        calls.count++;
-        throw new Error('no answer');
-      })
+      .task(defineJob('pay-out', defaults), (_job, ctx) => (isInStep ? ctx.step('pay', pay) : pay()))
       .task('caller', (_job, ctx) => ctx.call('pay', { job: 'pay-out' }, {}))
       .run();
     onTestFinished(async () => void (await running.drain()));
@@ -32,12 +33,16 @@ test.each<[JobDefaults, EnqueueOptions, number, object]>([
   [{ attempts: 22, backoff: QUICK, onExhausted: 'incident' }, {}, 22, { state: 'failed', hasIncident: true }],
   [{ attempts: 1, onExhausted: 'incident' }, { attempts: 2, onExhausted: 'fail' }, 2, { state: 'failed', hasIncident: false }],
   [{ backoff: QUICK }, { backoff: { from: '1h' } }, 1, { state: 'retrying' }],
-])('the definition %j and the options %j give %i attempts', async (defaults, options, count, end) => {
-  const { broker, client, calls, serve } = await start(defaults);
-  serve();
-  const run = await client.enqueue('pay-out', {}, options);
-  await broker.advance('1m');
-  expect([calls.count, await client.runs.get(run)]).toMatchObject([count, end]);
+  [{ backoff: { from: '2h' } }, {}, 1, { state: 'retrying' }],
+  [{ attempts: 9, backoff: { to: '10ms' } }, {}, 9, { state: 'failed' }],
+])('the definition %j and the options %j give %i attempts, to a handler and to a step', async (defaults, options, count, end) => {
+  for (const isInStep of [false, true]) {
+    const { broker, client, calls, serve } = await start(defaults, isInStep);
+    serve();
+    const run = await client.enqueue('pay-out', {}, options);
+    await broker.advance('1m');
+    expect([calls.count, await client.runs.get(run)]).toMatchObject([count, end]);
+  }
 });
 
 test('it also applies to a call by name, and to the retries of a canceled and of a failed run', async () => {

@@ -70,12 +70,17 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
 
 test('a job may have 10,000 children with an undo', () => {
   const run = new RunEngines('plain');
-  expect(run.write(run.attempt(), [UNDO, withUndo(part(10_001, 1, 0, 1))])).toEqual([expect.stringContaining('10000 children with an undo')]);
+  expect(run.write(run.attempt(), [UNDO, withUndo(part(10_001, 1, 0, 1))])).toEqual([
+    expect.stringContaining('10000 children with an undo'),
+  ]);
 });
 
 test('a gateway that lacks has_undo refuses the call by its format', () => {
   const call = { jobType: 'pay', variables: '', attempts: 0, backoffFromMs: 0n, backoffToMs: 0n, priority: 0 };
-  expect(checkedEntries([{ name: 'pay', occurrence: 1, edition: 2028, call }])).toHaveProperty('problem', expect.stringContaining('needs a newer broker'));
+  expect(checkedEntries([{ name: 'pay', occurrence: 1, edition: 2028, call }])).toHaveProperty(
+    'problem',
+    expect.stringContaining('needs a newer broker'),
+  );
 });
 
 test('the test kit undoes the completed children of an unfinished fan-out with their inputs, and the handler sees no failure', async () => {
@@ -84,7 +89,9 @@ test('the test kit undoes the completed children of an unfinished fan-out with t
   const end = await runHandler(
     async (_job, ctx) => {
       const inputs = ['a', 'b', 'c'].map((seller) => ({ seller }));
-      const paying = ctx.callAll('pay', pay, inputs, { undo: ({ receipt }, { id, input }) => seen.push(`${id} ${input.seller} ${receipt}`) });
+      const paying = ctx.callAll('pay', pay, inputs, {
+        undo: ({ receipt }, { id, input }) => seen.push(`${id} ${input.seller} ${receipt}`),
+      });
       for (const input of inputs) input.seller = 'changed';
       paying.catch(() => seen.push('failed'));
       await ctx.call('fee', pay, { seller: 'us' }, { undo: ({ receipt }) => seen.push(receipt) });

@@ -11,6 +11,8 @@ type Comparison = readonly [option: string, defined: unknown, actualOf: (job: Ra
 /** The options that a run can take over from a failure. */
 export type DefinedOptions = Pick<JobDefaults, 'attempts' | 'backoff' | 'onExhausted'>;
 
+type BackoffMs = { readonly from: number; readonly to: number };
+
 /** The bits of `runUnsetOptions`. */
 const UNSET = { attempts: 1, backoff: 2, end: 4 };
 
@@ -47,6 +49,14 @@ export function supplyOptions(job: RawJob, { attempts, onExhausted }: DefinedOpt
   if (attempts !== undefined && runUnsetOptions & UNSET.attempts)
     Object.assign(job, { retries: Math.min(retries, attempts), run: { ...run, attempts } });
   if (onExhausted !== undefined && runUnsetOptions & UNSET.end) Object.assign(job, { runFailsWhenExhausted: onExhausted === 'fail' });
+}
+
+/** The backoff of a job's steps: `stored`, which has the broker's defaults if the caller left it unset, or then that of the definition. */
+export function stepBackoffOf(job: RawJob, stored: BackoffMs | undefined, defined: DefinedOptions | undefined): BackoffMs | undefined {
+  if (stored === undefined || ((job.runUnsetOptions ?? 0) & UNSET.backoff) === 0) return stored;
+  const to = msOf(defined?.backoff?.to);
+  const from = msOf(defined?.backoff?.from) ?? Math.min(stored.from, to ?? stored.from);
+  return { from, to: Math.max(from, to ?? stored.to) };
 }
 
 /** Each option that the definition sets is reported once. `taskAttempts` lowers the attempts of every run. */

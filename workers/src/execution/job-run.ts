@@ -19,6 +19,7 @@ import type { LogFields, Logger } from '../telemetry/log.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
 import { type AttemptScope, logResultDropped } from './attempt.ts';
 import type { CallbackClock } from './callback-clock.ts';
+import { type DefinedOptions, stepBackoffOf } from './definition-check.ts';
 import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { type Output, OutputWriter } from './output-writer.ts';
@@ -32,6 +33,7 @@ const STAY_MS_MAX = 2_000;
 
 interface Subject {
   readonly task: {
+    readonly definition?: DefinedOptions | undefined;
     readonly fetch: readonly string[];
     readonly sendsLogs: boolean;
     readonly warnsOfLogFields: boolean;
@@ -122,7 +124,7 @@ export class JobRun implements AttemptScope {
   }
 
   get backoff(): AttemptScope['backoff'] {
-    return (this.#backoff ??= storedBackoffOf(this.#raw));
+    return (this.#backoff ??= stepBackoffOf(this.#raw, storedBackoffOf(this.#raw), this.#held.task.definition));
   }
 
   get isReplay(): boolean {

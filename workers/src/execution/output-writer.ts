@@ -1,6 +1,6 @@
 /** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". One call is under way at a time. */
 
-import { type Api, checkVariables, type JobCodec } from '@millrace/client';
+import type { Api, JobCodec } from '@millrace/client';
 import { encodeVariables, parseJson } from '@millrace/client/internal';
 import { classifyError } from '../connection/error-class.ts';
 import { ALWAYS_INCIDENT, asGatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
@@ -47,12 +47,19 @@ interface Parts {
 export function checkedOutput(name: string, data: object, codec: JobCodec | undefined): Output {
   if (typeof name !== 'string' || name === '' || Array.from(name).length > OUTPUT_NAME_LENGTH_MAX)
     throw new NonRetryable(`Expected a name of 1 to ${OUTPUT_NAME_LENGTH_MAX} characters before the data of ctx.emit`);
-  const packed = codec ? (codec.pack(data) as object) : data;
-  checkVariables(packed);
-  const text = encodeVariables(packed) || '{}';
+  const text = textOfOutput(name, data, codec);
   const bytes = Buffer.byteLength(text);
   if (bytes <= OUTPUT_BYTES_MAX) return { name, text, bytes };
   throw new NonRetryable(`Expected at most ${OUTPUT_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
+}
+
+/** Data that JSON cannot hold would fail each further attempt in the same way. */
+function textOfOutput(name: string, data: object, codec: JobCodec | undefined): string {
+  try {
+    return encodeVariables(codec ? (codec.pack(data) as object) : data) || '{}';
+  } catch (error) {
+    throw NonRetryable.is(error) ? error : new NonRetryable(`The output '${name}' cannot be stored: ${messageOf(error)}`, { cause: error });
+  }
 }
 
 export class OutputWriter {

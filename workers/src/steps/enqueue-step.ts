@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type EnqueueOptions, type JobDefinition, MillraceError } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
-import { NonRetryable } from '../job/errors.ts';
+import { messageOf, NonRetryable } from '../job/errors.ts';
 import { passedOn } from '../job/unopened.ts';
 import type { StepCode } from './step-code.ts';
 import type { KeyOption } from './steps.ts';
@@ -25,16 +25,21 @@ export function enqueueStep(
       throw new NonRetryable('Expected a worker with an address or a client for ctx.enqueue. In a test, use runHandler or a test broker');
     const definition = typeof job === 'string' ? undefined : job;
     const options = optionsOf(step.id, given, definition?.defaults ?? {}, tenantId);
-    const input = codec ? await codec.encode(variables) : passedOn(variables);
-    codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.tags ?? []].flat(), input);
     try {
+      const input = codec ? await codec.encode(variables) : passedOn(variables);
+      codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.tags ?? []].flat(), input);
       // No schema can read sealed values. The worker of the job checks them.
       const { key } = await enqueue(definition && input !== variables ? { ...definition, input: undefined } : job, input, options);
       return { key };
     } catch (error) {
-      throw MillraceError.is(error) && error.code === 'INVALID_ARGUMENT' ? new NonRetryable(error.message, { cause: error }) : error;
+      throw isBadArgument(error) || codec?.isFinal(error) ? new NonRetryable(messageOf(error), { cause: error }) : error;
     }
   };
+}
+
+/** Another try would send the same request, and be refused again. */
+function isBadArgument(error: unknown): boolean {
+  return MillraceError.is(error) && (error.code === 'INVALID_ARGUMENT' || error.details.typedReason === 'MESSAGE_TOO_LARGE');
 }
 
 function optionsOf(stepId: string, given: EnqueueOptions, defaults: EnqueueOptions, tenantId: string): EnqueueOptions {

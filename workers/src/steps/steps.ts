@@ -40,7 +40,7 @@ export interface ChildUndoOption<Result = unknown, Input = unknown> {
    * worker, at least once for each such child, with its result and its `input` as JSON has them, and with the attempts of the
    * caller. A child that has not completed undoes its own steps instead. Only for runs. Default: none.
    */
-  readonly undo?: (result: Result, child: RunningStep & { readonly input: Input }) => unknown;
+  undo?(this: void, result: Result, child: RunningStep & { readonly input: Input }): unknown;
 }
 
 /** How a step is found, and how it is tried before the handler sees its failure. */

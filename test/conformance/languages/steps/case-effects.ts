@@ -44,7 +44,12 @@ export class CaseEffects {
           return { job: CHILD_TYPE, variables: { name: subject }, ...named, ...childUndo() };
         case 'callAll': {
           const filler = padding === undefined ? {} : { padding: 'x'.repeat(Number(padding)) };
-          return { ...named, ...childUndo(), job: CHILD_TYPE, inputs: (rest['inputs'] as object[]).map((input) => ({ ...input, ...filler })) };
+          return {
+            ...named,
+            ...childUndo(),
+            job: CHILD_TYPE,
+            inputs: (rest['inputs'] as object[]).map((input) => ({ ...input, ...filler })),
+          };
         }
         case 'receive':
           return { op, names: subject, ...rest };

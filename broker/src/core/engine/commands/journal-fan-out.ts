@@ -7,10 +7,10 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { fanOutPlan, journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
 import { childOf, keptOutcome, outcomesFull, queueNextChild, settleChild } from '../journal/fan-out.ts';
 import { settleEntry } from '../journal/journal.ts';
+import { takeKeptChild } from '../journal/kept-child-marks.ts';
 import type { ElementContext } from '../processing/element-context.ts';
 import { sizeProblem } from '../processing/instance-limits.ts';
 import type { Processing } from '../processing/processing.ts';
-import { takeKeptChild } from '../journal/kept-child-marks.ts';
 import { jobDefinitionWithId } from '../runs/start-job.ts';
 import { outcomesOf } from '../state/fan-out-outcomes.ts';
 import type { FanOutRows } from '../state/fan-outs.ts';
