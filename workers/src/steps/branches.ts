@@ -1,8 +1,8 @@
-/** Knows which operations of a handler are side by side in `ctx.all` or `ctx.race`, and which waits may have been abandoned. */
+/** Tracks which operations of a handler run side by side in `ctx.all` or `ctx.race`, and which waits the handler may have abandoned. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { NewJournalEntry } from '@millrace/client';
 import type { Opening } from './entries.ts';
-import type { Use } from './use.ts';
+import type { OperationPromise } from './operation-promise.ts';
 
 /** One operand of `ctx.all` or `ctx.race`. */
 export interface Branch {
@@ -10,18 +10,18 @@ export interface Branch {
   readonly group: { readonly race?: string };
   /** The operand is one operation, and no function. */
   readonly isPlain: boolean;
-  /** It stands still: another operand has won its race, or has failed its `ctx.all`. */
+  /** Another operand has won its race, or has failed its `ctx.all`. The branch gets no further result. */
   isLost: boolean;
 }
 
 /** One call of `ctx.step`, `ctx.sleep`, `ctx.waitFor`, `ctx.receive` or `ctx.call`. */
 export interface Operation {
-  readonly use: Use;
+  readonly promise: OperationPromise;
   /** How many settled entries the handler had been given when it made the call. */
   readonly beganAfter: number;
   /** The outermost first. */
   branches: readonly Branch[];
-  /** It stands for the end of a function in a race. */
+  /** The handler has not made this operation. It records that a function in a race has ended, which decides the race. */
   readonly isEnd?: boolean;
   /** Undefined for a step. */
   opening?: Opening;
@@ -63,25 +63,28 @@ function messagesOf({ opening }: Operation): readonly string[] {
   return opening.names?.map((name) => `'${name}'`) ?? [`'${opening.messageName}' with the key '${opening.correlationKey}'`];
 }
 
-/** `Promise.all` and `Promise.race` look alike. After a race, the wait that has lost would take a message that nobody reads. */
+/**
+ * Refuses a wait whose message an earlier, abandoned wait could take. The worker cannot tell `Promise.all` from `Promise.race`, after which
+ * the losing wait stays open. So it suspects each wait that was pending beside another operation outside of `ctx.all` and `ctx.race`.
+ */
 export class PendingOperations {
   readonly #all = new Set<Operation>();
   readonly #waits = new Set<Operation>();
-  /** The messages that were awaited beside another operation, outside a group. */
-  readonly #doubtful = new Set<string>();
+  /** The messages of the waits that may have been abandoned. */
+  readonly #maybeAbandoned = new Set<string>();
 
   /** Throws for a wait or a restart that could miss a message. */
   add(operation: Operation): void {
     const isBeside = (other: Operation): boolean => !hasLost(other) && !areInOneGroup(operation, other);
-    for (const wait of this.#waits) if (isBeside(wait)) this.#doubt(wait);
+    for (const wait of this.#waits) if (isBeside(wait)) this.#suspect(wait);
     const messages = messagesOf(operation);
     const isRestart = operation.opening?.kind === 'call' && operation.opening.restarts;
-    const [missed] = isRestart ? this.#doubtful : messages.filter((message) => this.#doubtful.has(message));
+    const [missed] = isRestart ? this.#maybeAbandoned : messages.filter((message) => this.#maybeAbandoned.has(message));
     if (missed !== undefined)
       throw new Error(
         `The message ${missed} was awaited beside another operation, so an abandoned wait may take it. Use ctx.race or ctx.all for the two`,
       );
-    if (messages.length > 0 && [...this.#all].some(isBeside)) this.#doubt(operation);
+    if (messages.length > 0 && [...this.#all].some(isBeside)) this.#suspect(operation);
     else if (messages.length > 0) this.#waits.add(operation);
     this.#all.add(operation);
   }
@@ -91,14 +94,17 @@ export class PendingOperations {
     this.#waits.delete(operation);
   }
 
-  /** `unwithdrawn` may still take a message: they had begun before the code put them into a race, or are of a `ctx.all`. */
+  /**
+   * Forgets the operations that have lost. The broker has not closed those in `unwithdrawn`, so they may still take a message: they are of
+   * a failed `ctx.all`, or had begun before the code put them into a race.
+   */
   deleteLosers(unwithdrawn: readonly Operation[]): void {
-    for (const operation of unwithdrawn) this.#doubt(operation);
+    for (const operation of unwithdrawn) this.#suspect(operation);
     for (const operation of this.#all) if (hasLost(operation)) this.delete(operation);
   }
 
-  #doubt(wait: Operation): void {
+  #suspect(wait: Operation): void {
     this.#waits.delete(wait);
-    for (const message of messagesOf(wait)) this.#doubtful.add(message);
+    for (const message of messagesOf(wait)) this.#maybeAbandoned.add(message);
   }
 }

@@ -1,4 +1,6 @@
-/** Checks what a handler passes to `call`, `callAll` and `restart`, and makes entries of it. Each function throws for what cannot be. */
+/**
+ * Checks the arguments of `call`, `callAll` and `restart`, and makes journal entries of them. Each function throws for an invalid argument.
+ */
 import { crc32 } from 'node:zlib';
 import type { EnqueueOptions, JobDefinition } from '@millrace/client';
 import { checkNames, encodeVariables, type NamesOf, parseJson, stringifyJson, timeToWire } from '@millrace/client/internal';

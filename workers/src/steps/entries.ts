@@ -1,4 +1,4 @@
-/** Checks what a handler passes to its steps, and makes entries of it. Each function throws for what cannot be. */
+/** Checks the arguments of steps, sleeps and waits, and makes journal entries of them. Each function throws for an invalid argument. */
 
 import { type NewJournalEntry, parseDuration } from '@millrace/client';
 import { checkNames, encodeVariables, exponentialBackoffMs, type NamesOf, stringifyJson } from '@millrace/client/internal';
@@ -75,7 +75,7 @@ export function askedPauseMs(thrown: unknown, ctx: JobContext): number {
 export function resultText(result: unknown): string {
   if (typeof result === 'function') throw new TypeError('Expected a result that can be written as JSON, but got a function: call it');
   if (typeof result !== 'object' && typeof result !== 'symbol' && typeof result !== 'number') return stringifyJson(result) ?? '';
-  // As a variable it is checked and written in one go.
+  // `encodeVariables` checks and writes in one pass, so the result is wrapped in a variable and cut out again.
   return encodeVariables({ result }).slice('{"result":'.length, -1);
 }
 
@@ -125,7 +125,7 @@ export function operandsOf(call: 'all' | 'race', given: object): readonly (reado
   return operands;
 }
 
-/** `dueAt - Date.now()` is negative in the replay that follows its sleep or wait. */
+/** A duration in milliseconds, with 0 for a negative one. A handler's `dueAt - Date.now()` is negative in the replay after that time. */
 export function remainingMs(time: Duration): number {
   return safe(Math.max(0, parseDuration(time)));
 }

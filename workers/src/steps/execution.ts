@@ -1,6 +1,10 @@
 /**
- * Drives one execution of a handler over its journal: docs/reference/steps.md, "Rules". It acts only
- * while the handler is idle, one action at a time. A handler that must not go on stands still: its promises never settle.
+ * Drives one execution (one call) of a handler over the journal of its job. The handler's steps, sleeps, waits and calls arrive here as
+ * requests. A request whose entry has settled gets that entry, in the order of the journal, so that each replay goes the same way. The
+ * others are written to the broker or, if they are steps, run.
+ *
+ * The machine acts only while the handler is idle, and takes one action at a time. It stops a handler by never settling its promises. The
+ * rules are in docs/reference/steps.md, "Rules".
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
@@ -19,12 +23,15 @@ import { retryMarkOf } from './step-failed.ts';
 import { Undoing } from './undoing.ts';
 import { UnreadEntries } from './unread-entries.ts';
 
-/** How long a waiting handler gets to ask for an unread entry, in milliseconds. Another branch of it may be busy outside of steps. */
+/**
+ * How long a waiting handler gets to ask for the journal's remaining entries before its run is handed back, in milliseconds. Another branch
+ * of it may still be busy outside of steps.
+ */
 const UNREAD_MS_MAX = 500;
 
 const NEEDS_OLD_WAY = 'It has taken the old way of a patch that is deprecated. Run a worker with the code that has both ways';
 
-type State = 'writing' | 'starting' | 'ending' | 'replaying' | 'undoing' | 'unaccounted' | 'running';
+type State = 'writing' | 'starting' | 'ending' | 'replaying' | 'undoing' | 'mismatched' | 'running';
 
 /** An entry that the handler waits for. */
 export type Request = { readonly operation: Operation; readonly onSettled: (entry: JournalEntry) => void } & (
@@ -50,11 +57,11 @@ export class Execution {
   readonly #unread = new UnreadEntries();
   /** Requests whose entries have not settled, by id. */
   readonly #waiting = new Map<string, Request>();
-  /** Those of them that the journal does not have, and that have not begun. */
+  /** The waiting requests that are new to the journal, and have been neither sent nor started. */
   #new: Request[] = [];
-  /** Steps whose start mark was sent. */
+  /** Steps with an undo that start once the broker has confirmed their start mark. The mark tells it that they may have had an effect. */
   #marked: Step[] = [];
-  /** The failure that ends the run, until the broker knows it. A manual retry depends on what began after it. */
+  /** The entry whose failure the handler has thrown, until it is sent. A manual retry repeats that step if nothing began after it. */
   #failed: Identity[] = [];
   /** Steps whose code runs. */
   readonly #running = new Map<Step, AbortController>();
@@ -63,25 +70,31 @@ export class Execution {
   /** Requests whose entries have settled, with their positions. The first one is at the end. */
   readonly #ready: { readonly position: number; readonly request: Request }[] = [];
   #isSorted = true;
-  /** How many settled entries were compared with the requests. */
+  /** How many of the journal's settled entries have been matched against the requests. */
   #seen = 0;
-  /** How many the journal had when this execution began. */
+  /** How many settled entries the journal had when this execution began. */
   readonly #replayedCount: number;
-  /** The variables of the handler may have the checkpoint of a step. */
+  /** The handler's variables may hold a checkpoint of a step, which the next step must not see. That takes a new execution. */
   readonly #seesCheckpoint: boolean;
   #activeAtMs: number;
-  /** While a write parks the job: for how many milliseconds the handler had been idle when it went on nevertheless. */
+  /**
+   * Set while a write that parks the job is under way. If the handler goes on meanwhile, the parking was too early, and `wentOnAfterMs`
+   * says how long the handler had been idle.
+   */
   #parking: { wentOnAfterMs?: number } | undefined;
   #isTickDue = false;
   #cancelTimer: Cancel | undefined;
-  /** Aborts undos. */
+  /** Aborted with the signal of the attempt. Undos get it as their signal. */
   readonly #stopped = new AbortController();
   #hasHandlerEnded = false;
-  /** The outcome, once running steps and writes have ended. `isUnfit`: the run is handed back instead, if that is possible. */
+  /**
+   * The outcome that counts once running steps and writes have ended. `isUnfit` means that this worker's code does not match the journal,
+   * so the run is handed back for another worker if that is possible.
+   */
   #ending: { readonly end: Outcome; readonly isUnfit?: boolean } | undefined;
   #hasEnded = false;
-  /** How many settled entries lie behind the handler. */
-  given = 0;
+  /** The position in the journal up to which the handler has received entries. */
+  receivedCount = 0;
   isPastJournal: boolean;
   readonly undoing: Undoing | undefined;
   readonly old: OldJournal | undefined;
@@ -116,7 +129,7 @@ export class Execution {
     if (this.#ending) return 'ending';
     if (this.#ready.length > 0) return 'replaying';
     if (this.undoing) return 'undoing';
-    return this.#unread.isEmpty || this.#onlyAddsItems ? 'running' : 'unaccounted';
+    return this.#unread.isEmpty || this.#onlyAddsItems ? 'running' : 'mismatched';
   }
 
   get #onlyAddsItems(): boolean {
@@ -139,7 +152,7 @@ export class Execution {
     this.#noteActivity();
   }
 
-  /** Returns whether the run takes the new way at a patch. A new marker is written before the next step. */
+  /** Returns whether the run takes the new code at `ctx.patched`. A new answer is written to the journal before the next step starts. */
   takesPatch(marker: StepEntry): boolean {
     this.#unread.take(idOf(marker));
     const isDeprecated = marker.value === DEPRECATED_PATCH;
@@ -147,15 +160,16 @@ export class Execution {
     if (stored?.value === OLD_WAY && isDeprecated && !this.undoing) this.refuse(refusalOf('the run', NEEDS_OLD_WAY), true);
     if (stored) return stored.value !== OLD_WAY;
     if (!this.#unread.isEmpty || this.undoing) return false;
-    // A step of the old way may have run without an entry.
-    const isOld = this.#journal.isInterrupted && this.given <= this.#replayedCount && !isDeprecated;
-    this.#unsent.push({ ...marker, ...(isOld && { value: OLD_WAY }), beganAfter: this.given });
+    // After an interruption, a step of the old code may have run without leaving an entry, so the run must stay with the old code.
+    const isOld = this.#journal.isInterrupted && this.receivedCount <= this.#replayedCount && !isDeprecated;
+    this.#unsent.push({ ...marker, ...(isOld && { value: OLD_WAY }), beganAfter: this.receivedCount });
     return !isOld;
   }
 
   /**
-   * Drops what losers have not begun. Forgets what those of a race wait for, and aborts their steps without an undo.
-   * Returns the losers that the broker has not withdrawn.
+   * Cleans up after the branches that have lost a `ctx.race`, or whose `ctx.all` has failed. Their new requests are dropped. After a race,
+   * their waits are also forgotten, and their steps without an undo aborted. Returns the losing operations that the broker has not
+   * withdrawn, which may still take a message.
    */
   dropLosers(): Operation[] {
     for (const { entry, operation } of this.#new) if (hasLost(operation)) this.#waiting.delete(idOf(entry));
@@ -167,7 +181,10 @@ export class Execution {
     return losers.map(({ operation }) => operation);
   }
 
-  /** The handler must not go on. While entries are unread, or if `isUnfit`, the fault may be this worker's alone. */
+  /**
+   * Ends the execution because of a mistake of the handler. If it has not yet asked for all entries, or if `isUnfit`, another version of
+   * the code may do better, so the run is handed back.
+   */
   refuse(failure: FailOutcome, isUnfit = false): void {
     // Once all undos are known, only their own code can end the run.
     if (this.undoing?.isReady && !isInsideStep(this)) return this.#noteActivity();
@@ -181,10 +198,10 @@ export class Execution {
     this.#hasHandlerEnded = true;
     if (this.undoing) return this.undoing.isReady ? this.#noteActivity() : this.#end(this.undoing.refusal(), true);
     if (!this.#unread.isEmpty && end.kind !== 'giveBack') {
-      // The error may pass, so it uses an attempt.
-      const mayPass = end.kind === 'fail' && end.retries !== 0 && !this.#unread.hasPatch;
+      // An error that may be transient uses an attempt. Any other end before all entries are read means that the code does not match.
+      const mayBeTransient = end.kind === 'fail' && end.retries !== 0 && !this.#unread.hasPatch;
       const thrown = end.kind === 'fail' ? `. The handler has failed: ${end.message}` : '';
-      return mayPass ? this.#end(asDeparture({ ...end })) : this.#end(refusalOf('the run', this.#unread.describe() + thrown), true);
+      return mayBeTransient ? this.#end(asDeparture({ ...end })) : this.#end(refusalOf('the run', this.#unread.describe() + thrown), true);
     }
     if (failed && !this.#ending && !this.old && this.#scope.stepRules.trial !== 'dry') this.#failed = [failed];
     // After an error, the next attempt and the undo need the results of the other steps.
@@ -205,19 +222,19 @@ export class Execution {
     this.#finish(outcome.giveBack());
   }
 
-  /** Nothing more begins or is handed over. The first outcome counts. */
+  /** Begins to wind down: nothing more starts, and the handler gets no further result. The first outcome counts. */
   #end(end: Outcome, isUnfit = false): void {
     this.#ending ??= { end, isUnfit };
     this.#noteActivity();
   }
 
-  /** Their results are not written. */
+  /** Aborts the signals of these running steps. Their results are not written. */
   #abortSteps(isMeant: (step: Step) => boolean, reason?: unknown): void {
     for (const [step, controller] of this.#running)
       if (isMeant(step)) controller.abort(reason ?? new Error('The result of this step is not needed any more'));
   }
 
-  /** Aborts them, and does not wait for their end. */
+  /** Aborts these running steps, and does not wait for their end. */
   #dropSteps(isMeant: (step: Step) => boolean): Step[] {
     this.#abortSteps(isMeant);
     const dropped = [...this.#running.keys()].filter(isMeant);
@@ -228,7 +245,7 @@ export class Execution {
     return dropped;
   }
 
-  /** The tick comes when the handler has done all that it can do without input. */
+  /** Schedules the next action for the time when the handler has done all that it can do without a further result. */
   #noteActivity(): void {
     const nowMs = this.#scope.timing.now();
     if (this.#parking && !this.#stopped.signal.aborted) this.#parking.wentOnAfterMs ??= nowMs - this.#activeAtMs;
@@ -277,7 +294,7 @@ export class Execution {
     ending: () => this.#windDown(),
     replaying: () => this.#handOver(),
     undoing: () => this.#undo(this.undoing as Undoing),
-    unaccounted: () => this.#giveUpLater(() => refusalOf('the run', this.#unread.describe())),
+    mismatched: () => this.#handBackLater(() => refusalOf('the run', this.#unread.describe())),
     running: () => (this.#scope.stepRules.trial === 'dry' ? this.#end(outcome.giveBack()) : this.#begin()),
   };
 
@@ -299,15 +316,16 @@ export class Execution {
     const { position, request } = this.#ready.at(-1) as { readonly position: number; readonly request: Request };
     const entry = journal.settled[position] as JournalEntry;
     const isLast = position >= this.#replayedCount - 1;
-    // What follows the last entry may never have run, and need not be in a step.
+    // A dry run of `checkReplay` stops here. The code behind the last entry may never have run, and may have effects outside of steps.
     if (isLast && this.#scope.stepRules.trial === 'dry' && journal.open.length === 0 && this.#unread.isEmpty)
       return this.#end(outcome.giveBack());
     if (entry.fanOut && !journal.outcomes.has(entry)) return journal.readOutcomes(entry);
     this.#ready.pop();
-    this.given = Math.max(this.given, position + 1);
+    this.receivedCount = Math.max(this.receivedCount, position + 1);
     this.isPastJournal ||= isLast;
     this.old?.returnTo(position);
-    // A step or call without an entry may be one of the unread ones under another name.
+    // An old journal may have entries of steps that were removed from the code. They are skipped unless the handler has a new step or call,
+    // which may be one of them under another name.
     if (this.old && !this.#new.some((one) => this.#waiting.has(idOf(one.entry)) && (one.run || one.entry.kind === 'call')))
       this.old.pass(position);
     this.#noteActivity();
@@ -316,19 +334,25 @@ export class Execution {
     else if (!hasLost(request.operation)) request.onSettled(entry);
   }
 
-  /** A handler that waits for nothing of ours is busy with its own code, and has the time limits of its task. */
-  #giveUpLater(refusal: () => FailOutcome): void {
+  /**
+   * Hands the run back unless the handler goes on soon. One that waits for no entry is busy with its own code, which only the timeout of
+   * its task limits.
+   */
+  #handBackLater(refusal: () => FailOutcome): void {
     if (this.#waiting.size > 0) this.#cancelTimer = this.#scope.timing.after(UNREAD_MS_MAX, () => this.#end(refusal(), true));
   }
 
   #undo(undoing: Undoing): void {
-    if (!undoing.isReady) return this.#giveUpLater(() => undoing.refusal());
+    if (!undoing.isReady) return this.#handBackLater(() => undoing.refusal());
     if (!undoing.hasBegun) void undoing.run(this, this.#stopped.signal).then((end) => this.#end(end));
   }
 
-  /** Opens what is new, and then starts the steps: they may cause a message, or depend on a patch. */
+  /**
+   * Writes new sleeps, waits, calls and patches, and only then starts new steps: a step may cause the message of a wait, or depend on the
+   * answer of a patch.
+   */
   #begin(): void {
-    if (this.old && this.#servesFailure(this.old)) return;
+    if (this.old && this.#handleOldFailure(this.old)) return;
     // One of them may have lost a race, or another worker may have written it meanwhile.
     const fresh = this.#new.splice(0).filter(({ entry }) => this.#waiting.has(idOf(entry)));
     const restarts = fresh.some(({ operation: { opening } }) => opening?.kind === 'call' && opening.restarts);
@@ -341,7 +365,7 @@ export class Execution {
     if (steps.length > 0 && this.#mustStopBeforeStep()) return this.#end(outcome.giveBack());
     this.#unsent.push(...openings);
     if (steps.length === 0) return this.#writeOrWait();
-    // Results need not hold up other steps.
+    // The results of earlier steps can be written later, so they do not delay these steps.
     const mustWrite = this.#unsent.some((entry) => entry.kind !== 'step' || entry.name.startsWith(PATCH_PREFIX));
     if (mustWrite) {
       this.#new = steps;
@@ -355,8 +379,11 @@ export class Execution {
     this.#write(false);
   }
 
-  /** An old journal gets the final failure of a step only if the handler goes on after it. Returns whether that took an action. */
-  #servesFailure(old: OldJournal): boolean {
+  /**
+   * In an old journal, the final failure of a step is first given to the handler, and is written only if the handler goes on after it.
+   * Otherwise the next attempt repeats the step. Returns whether that took an action.
+   */
+  #handleOldFailure(old: OldJournal): boolean {
     const at = this.#unsent.findIndex(isFinalFailure);
     if (old.isOutOfOrder) this.#end(outcome.giveBack());
     else if (old.hasUnwritten && this.#new.length > 0) old.writeFailures();
@@ -373,11 +400,13 @@ export class Execution {
     return true;
   }
 
-  /** Another worker can go on from here, so no step is cut off at the deadline of a drain. */
+  /**
+   * Whether to give the job back before the next step. A draining worker does so, because the deadline of its drain could cut the step off.
+   */
   #mustStopBeforeStep(): boolean {
     const scope = this.#scope;
     scope.checkLease();
-    if (scope.stepRules.trial === 'replay each step' && this.#running.size === 0 && this.given > this.#replayedCount)
+    if (scope.stepRules.trial === 'replay each step' && this.#running.size === 0 && this.receivedCount > this.#replayedCount)
       this.#journal.needsReplay = true;
     return scope.isDraining || scope.lost !== undefined || this.#journal.needsReplay;
   }
@@ -400,7 +429,8 @@ export class Execution {
         .then((entry) => {
           if (journal.loneStep === step) journal.loneStep = undefined;
           if (!this.#running.delete(step)) return;
-          // Only a delivery changes the variables: the next try needs the checkpoint, and the next step must not see it.
+          // The handler's variables are read only when the job is delivered. The next try must see this step's checkpoint, and the next
+          // step must not, so both need a new execution.
           journal.needsReplay ||= this.#seesCheckpoint || (journal.hasStepCheckpoint && entry?.failure !== undefined);
           if (entry && !controller.signal.aborted) this.#unsent.push(this.#stamped(entry, step.operation));
           this.#noteActivity();
@@ -418,9 +448,9 @@ export class Execution {
     const nowMs = timing.now();
     if (nowMs >= parkAtMs && this.old?.hasUnwritten) return this.old.writeFailures();
     if (nowMs >= parkAtMs || this.#unsent.length > 0) return this.#write(nowMs >= parkAtMs);
-    // Only the answer to a write tells of entries that have settled, and of a cancellation that waits for an undo.
-    const awaitsNews = [...this.#waiting.values()].some(({ run }) => !run) || (this.#running.size > 0 && journal.mayUndo);
-    if (!awaitsNews) return;
+    // The worker learns of settled entries, and of a cancellation that waits for undos, only from the answer to a write. So it polls.
+    const mustPoll = [...this.#waiting.values()].some(({ run }) => !run) || (this.#running.size > 0 && journal.mayUndo);
+    if (!mustPoll) return;
     if (nowMs >= journal.pollAtMs) return this.#write(false);
     this.#cancelTimer = timing.after(Math.min(journal.pollAtMs, parkAtMs) - nowMs, this.#onChange);
   }

@@ -1,4 +1,7 @@
-/** One call of a handler. It adds durable steps and `report` to the context, and makes nothing else until the handler uses one. */
+/**
+ * One call of a handler. It adds the durable operations, `report` and `emit` to the context. The step machine is made only when the handler
+ * uses an operation or has a journal, so plain jobs do not pay for it.
+ */
 
 import type { AttemptScope } from '../execution/attempt.ts';
 import { checkedOutput } from '../execution/output-writer.ts';
@@ -13,9 +16,9 @@ import { enqueueStep } from './enqueue-step.ts';
 import { sleepOf, waitOf } from './entries.ts';
 import { currentTry } from './inside-step.ts';
 import { RESTART_NAME } from './names.ts';
+import { never } from './operation-promise.ts';
 import { Operations } from './operations.ts';
 import type { Branches, DurableCalls } from './steps.ts';
-import { never } from './use.ts';
 
 type Calls = Omit<DurableCalls, 'checkpoint'> & Branches;
 type StepMembers = {
@@ -61,10 +64,12 @@ export const noSteps: StepMembers = {
 /** Marks the handler that emits the jobs of an RxJS pipeline. */
 export const pipelineKey: unique symbol = Symbol.for('millrace.pipeline');
 
-/** What an operator settles a job with whose steps have ended. It is no result of the handler, which may stand still. */
+/**
+ * What an RxJS operator gets for a job whose step machine has ended the execution. It is no result of the handler, which may never return.
+ */
 const STEPS_ENDED: Outcome = outcome.giveBack();
 
-/** By a member of the context, which survives `{ ...ctx }`. */
+/** Keyed by the context's `sleep` function, which survives a copy such as `{ ...ctx }`. */
 const pipelineRuns = new WeakMap<object, HandlerRun>();
 
 export function pipelineRunOf(ctx: object): HandlerRun | undefined {
@@ -92,23 +97,24 @@ export class HandlerRun {
       checkpoint: (variables) => ctx.progress(variables),
       report: (progress) => (scope.latestRun === this ? scope.report?.(progress) : undefined),
       emit: (name, data) => this.#emit(name, data),
-      step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
-      sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(time, options)) ?? never(),
-      waitFor: (name, options) => this.#use()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
-      receive: (names, options) => this.#use()?.receive(names, options) ?? never(),
+      step: (name, code, options) => this.#operations()?.step(name, code, options) ?? never(),
+      sleep: (name, time, options) => this.#operations()?.open('sleep', name, options, () => sleepOf(time, options)) ?? never(),
+      waitFor: (name, options) => this.#operations()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
+      receive: (names, options) => this.#operations()?.receive(names, options) ?? never(),
       call: (name, target, variables, options) =>
-        this.#use()?.open('call', name, options, () =>
+        this.#operations()?.open('call', name, options, () =>
           callOf(target, this.#packed(variables), job.tenantId, scope.openJournal().isOld ? 'incident' : 'fail', options),
         ) ?? never(),
       callAll: (name, target, inputs, options) =>
-        this.#use()?.open('call', name, options, () => callAllOf(target, this.#packed(inputs), job.tenantId, !!scope.codec, options)) ??
-        never(),
-      restart: (input) => this.#use()?.open('call', RESTART_NAME, undefined, () => restartOf(this.#packed(input))) ?? never(),
+        this.#operations()?.open('call', name, options, () =>
+          callAllOf(target, this.#packed(inputs), job.tenantId, !!scope.codec, options),
+        ) ?? never(),
+      restart: (input) => this.#operations()?.open('call', RESTART_NAME, undefined, () => restartOf(this.#packed(input))) ?? never(),
       enqueue: (name, target, variables, options) =>
         this.#members.step(name, enqueueStep(scope, job.tenantId, target, variables as object, options), { key: options?.key }),
-      patched: (name, options) => this.#use()?.patched(name, options) ?? never(),
-      all: (branches) => this.#use()?.all(branches) ?? never(),
-      race: (branches) => this.#use()?.race(branches) ?? never(),
+      patched: (name, options) => this.#operations()?.patched(name, options) ?? never(),
+      all: (branches) => this.#operations()?.all(branches) ?? never(),
+      race: (branches) => this.#operations()?.race(branches) ?? never(),
     };
     if (isPipeline) pipelineRuns.set(this.#members.sleep, this);
     else this.#onStepsEnd = ignore;
@@ -123,7 +129,7 @@ export class HandlerRun {
     return this.#handlerEnd === undefined;
   }
 
-  /** Whether the handler does what no earlier run has done. Undefined before its first step. */
+  /** Whether the handler has got past the entries that earlier executions have recorded. Undefined before its first operation. */
   get isPastJournal(): boolean | undefined {
     return this.#steps?.isPastJournal;
   }
@@ -147,14 +153,14 @@ export class HandlerRun {
   }
 
   /**
-   * The context for the handler. Interceptors never see the steps on their way in, so members of their own with these names
-   * are kept. It is the object that they passed, unless an earlier run may still use that.
+   * The context for the handler, with the durable operations added. Members of the same names that an interceptor has added are kept. It is
+   * the interceptors' own object, unless an earlier call of the handler may still use that.
    */
   context(): JobContext {
     const given = this.#ctx as JobContext & { -readonly [Name in (typeof NAMES)[number]]?: unknown };
     const members = this.#members;
     if (!this.#earlier && Object.isExtensible(given)) {
-      // Most jobs pass here. With a name in a variable, each access would be a search.
+      // Most jobs pass here, so the names are written out: V8 looks up a property with a variable name much more slowly.
       if (!('step' in given)) given.step = members.step;
       if (!('sleep' in given)) given.sleep = members.sleep;
       if (!('waitFor' in given)) given.waitFor = members.waitFor;
@@ -224,7 +230,7 @@ export class HandlerRun {
     return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asDeparture(end) : end;
   }
 
-  /** What precedes a replayed entry was stored before that. */
+  /** During a replay, output outside of steps is dropped: it was stored before the entries that follow it. */
   async #emit(name: string, data: object = {}): Promise<void> {
     const [scope, output, found] = [this.#scope, checkedOutput(name, data, this.#scope.codec), currentTry()];
     const step = found?.id.startsWith(`${this.#job.id ?? this.#job.key}:`) ? found : undefined;
@@ -248,13 +254,13 @@ export class HandlerRun {
     return end;
   }
 
-  /** A handler must account for its journal, even if it has no steps any more. */
+  /** A job with a journal always gets a step machine, which notices if the handler no longer has the recorded steps. */
   #expectSteps(): void {
-    if (this.#scope.isReplay) this.#use();
+    if (this.#scope.isReplay) this.#operations();
   }
 
-  /** Undefined: this run may begin nothing any more. */
-  #use(): Operations | undefined {
+  /** The step machine, which is made at the first operation. Undefined if this call of the handler has ended or was superseded. */
+  #operations(): Operations | undefined {
     const scope = this.#scope;
     if (!this.#onStepsEnd) throw new NonRetryable('In an RxJS pipeline, only the handlers of mergeJobs and groupByKey have durable steps');
     const end = (last: Outcome): void => {

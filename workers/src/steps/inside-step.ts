@@ -11,7 +11,7 @@ export interface StepTry {
 
 const storage = new AsyncLocalStorage<{ run: object | undefined; readonly try: StepTry }>();
 
-/** Stack traces show the name of this method, and programs may group errors by it. A minifier leaves it alone. */
+/** A method gives the function a name that a minifier leaves alone. Stack traces show it, and programs may group errors by it. */
 const named = {
   async 'millrace.step'<A extends Pick<StepTry, 'id'>>(
     this: void,

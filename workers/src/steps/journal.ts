@@ -1,4 +1,8 @@
-/** The journal of one job in hand: the entries that have settled, and the writes that add more. All attempts of a delivery share it. */
+/**
+ * The worker's copy of the journal of one job, and the calls that write to it. A journal is the broker's record of the handler's steps,
+ * sleeps, waits and calls. An entry is open until its result is known, and then settled. The copy lasts for one delivery of the job, and
+ * all attempts within that delivery share it.
+ */
 
 import type { JobCodec, JournalEntry, NewJournalEntry, WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { FORMAT, parseJson, readJournal } from '@millrace/client/internal';
@@ -21,17 +25,17 @@ const CHECKPOINT_HEADER = '"millrace:stepCheckpoint":';
 
 /** Longest that one try of a write may take, in milliseconds. */
 const WRITE_MS_MAX = 10_000;
-/** Longest time between two writes while the handler waits for news and is not parked, in milliseconds. */
+/** Longest time between two writes that poll for settled entries while the handler waits and is not parked, in milliseconds. */
 const POLL_MS_MAX = 1_000;
 /** Shortest such time, in milliseconds. */
 const POLL_MS_MIN = 10;
-/** The replay of a shorter journal costs too little to keep its handler in the worker. */
+/** From so many entries on, a waiting handler stays in memory for a short time before its job is parked, which can save a replay. */
 const STAY_ENTRIES_MIN = 16;
 /** How long the worker tries to wake a job that it has parked too early, in milliseconds. */
 const RESUME_MS_MAX = 600_000;
 /** The broker accepts no longer park delay, in milliseconds. */
 const PARK_DELAY_MS_MAX = 3_600_000;
-/** Added to twice the time for which a handler was idle, in milliseconds. */
+/** After a job was parked too early, its park delay becomes twice the time for which the handler was idle, plus so many milliseconds. */
 const PARK_MARGIN_MS = 100;
 /** After UNIMPLEMENTED, steps are refused for so long without running, in milliseconds. Zeebe 8.10 has lease tokens, but no journal. */
 const UNSUPPORTED_MS = 60_000;
@@ -91,14 +95,14 @@ export class Journal {
   #wroteAtMs = Number.NEGATIVE_INFINITY;
   /** When the next open sleep or time-out is due, by the last answer. */
   #nextDueAtMs = Number.POSITIVE_INFINITY;
-  /** It has the format 0. */
+  /** An SDK of an earlier release has begun the journal, in format 0. `OldJournal` has the rules that differ. */
   isOld = false;
   hasEntries = false;
   /** In the order in which they have settled. */
   readonly settled: JournalEntry[] = [];
   /** The open entries that the job came with. */
   open: readonly JournalEntry[] = [];
-  /** The job has come to have its steps undone. */
+  /** The run was canceled or has failed for good, and the job was delivered only to run its undos. */
   isUndoing = false;
   /** In an earlier delivery, a step may have run that has no entry. */
   isInterrupted = false;
@@ -110,7 +114,7 @@ export class Journal {
   hasStepCheckpoint: boolean;
   /** The run was canceled or has failed for good, perhaps while the worker had its job. */
   isRunOver = false;
-  /** Those of the fan-outs that were read. */
+  /** The outcomes of the children of each fan-out (`ctx.callAll`) that has been read. They are not part of its entry. */
   readonly outcomes = new Map<JournalEntry, readonly JournalEntry[]>();
   /** How long the handler must have been idle before the job is parked, in milliseconds. */
   parkDelayMs = 0;
@@ -121,9 +125,9 @@ export class Journal {
   isStoringResult = false;
   /** Why no step can be written; the job gets an incident. */
   refusal: Error | undefined;
-  /** A run has given the job back, because a replay would go another way than it has. */
+  /** The next step must start in a new execution of the handler, so the job is given back before it. */
   needsReplay = false;
-  /** Tells the latest run of the handler that entries have settled, or that a write has ended. */
+  /** Tells the latest execution of the handler that entries have settled, or that a write has ended. */
   onChange: () => void = () => {};
 
   constructor(parts: JournalParts, headersJson: string) {
@@ -146,7 +150,10 @@ export class Journal {
     return this.#isClosed || this.#parts.stop.aborted;
   }
 
-  /** The outcome for a refusal. It undoes nothing, and a broker without journals needs no word of that. */
+  /**
+   * The outcome of the job if the journal cannot be written: an incident that undoes nothing. A broker without journals gets a plain
+   * failure.
+   */
   get failure(): Outcome | undefined {
     const end = this.refusal && outcomeOfError(this.refusal);
     return end && this.refusal?.message !== NO_JOURNAL ? asDeparture(end) : end;
@@ -157,7 +164,7 @@ export class Journal {
     return this.#positions.has(idOf(UNDO_ANNOUNCED));
   }
 
-  /** When a worker that waits for news writes again. */
+  /** When the worker next polls for settled entries, by an empty write. */
   get pollAtMs(): number {
     return Math.max(this.#wroteAtMs + POLL_MS_MIN, Math.min(this.#wroteAtMs + POLL_MS_MAX, this.#nextDueAtMs));
   }
@@ -167,7 +174,7 @@ export class Journal {
     return this.#positions.get(id);
   }
 
-  /** The lease token for a command that ends the attempt. */
+  /** The lease token for a command that ends the attempt. A suffix tells the broker that a step has run which has no entry. */
   lastToken(token: string): string {
     return this.unrecorded.size > 0 ? token + CUT_OFF_SUFFIX : token;
   }
@@ -210,7 +217,10 @@ export class Journal {
     this.#occupy(park ? written.then(() => this.#endStay()) : written);
   }
 
-  /** Resolves with whether the broker has taken the job back. It may have offered it again by then. Never rejects. */
+  /**
+   * Gives the job back because this worker's code does not match its journal, which uses no attempt. Resolves with whether the broker has
+   * taken it. Never rejects.
+   */
   async handBack(problem: string): Promise<boolean> {
     const { job, log } = this.#parts;
     const isTaken = await this.#persist(async (leaseToken, limitMs) => {
@@ -223,7 +233,10 @@ export class Journal {
     return isTaken === true;
   }
 
-  /** The handler sees nothing before it has a slot. Without one, its job is given back. */
+  /**
+   * A handler that has stayed in memory has lent its slot to other jobs, and gets no result until it has one again. If it gets none, its
+   * job is given back.
+   */
   async #endStay(): Promise<void> {
     const { stay, lease } = this.#parts;
     if (!this.#isStaying || this.isParked || this.refusal || lease.lost) return;
@@ -248,7 +261,7 @@ export class Journal {
     this.#isClosed = true;
   }
 
-  /** Wakes the parked job, because its handler has gone on after `idleMs` milliseconds. Never rejects. */
+  /** Wakes a job that was parked too early: its handler went on by itself after `idleMs` milliseconds. Never rejects. */
   async resume(idleMs: number): Promise<void> {
     const { job, timing, log, stop } = this.#parts;
     const parkDelayMs = Math.min(PARK_DELAY_MS_MAX, Math.ceil(2 * idleMs) + PARK_MARGIN_MS);
@@ -277,14 +290,14 @@ export class Journal {
     if (!this.#positions.has(id)) this.#positions.set(id, this.settled.push(entry) - 1);
   }
 
-  /** A handler must find its values ready: a wait between two entries would change the winner of a race. Never rejects. */
+  /** Decodes all entries before any is added. A wait for the codec between two entries could change the winner of a race. Never rejects. */
   async #decodeAndAdd(entries: readonly JournalEntry[], codec: JobCodec, open?: readonly JournalEntry[]): Promise<void> {
     try {
       const decoded: JournalEntry[] = [];
       for (const entry of entries) if (!this.#positions.has(idOf(entry))) decoded.push(await codec.decodeEntry(entry));
       for (const entry of decoded) this.#add(entry);
       codec.continueJournal?.();
-      // Their sealed names are in the settled entries.
+      // Open entries come last, because the codec keeps their sealed names in settled ones.
       if (open) this.open = await Promise.all(open.map((entry) => codec.decodeEntry(entry)));
     } catch (error) {
       this.refusal ??= codecFailure(codec, error);
@@ -300,7 +313,10 @@ export class Journal {
     }
   }
 
-  /** Undefined if the codec has failed. An ordinary failure would then run the steps again that have succeeded. */
+  /**
+   * Encodes entries for a write; undefined if the codec has failed. The results of successful steps are stored with retries, and their loss
+   * raises an incident, because an ordinary failure would run those steps again.
+   */
   async #encode(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<readonly NewJournalEntry[] | undefined> {
     const { job, lease, timing, log } = this.#parts;
     if (!entries.some((entry) => entry.kind === 'step' && !entry.failure)) return this.#withCodec(codec, encodeEntries(entries, codec));
@@ -324,7 +340,7 @@ export class Journal {
 
   async #write(plain: readonly NewJournalEntry[], parks: boolean, plainMarks: Marks): Promise<void> {
     const { job, codec, channel } = this.#parts;
-    // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
+    // A second delivery of the job may add entries meanwhile. The handler did not know them when it decided to park.
     const known = this.settled.length;
     const encoded = codec ? await this.#encode(plain, codec) : plain;
     const hasMarks = Boolean(plainMarks.started?.length || plainMarks.failed?.length);
@@ -333,7 +349,7 @@ export class Journal {
     if (encoded === undefined || marks === undefined) return;
     // A parked job takes no checkpoints, and those of a step must not outlast its entry.
     if (parks || this.hasStepCheckpoint) await this.#parts.flush();
-    // A replay does not emit again what precedes an entry.
+    // A replay does not emit the output that precedes an entry again, so that output must be stored first.
     const output = this.#parts.outputStored?.();
     if (output) await output;
     const requests = requestsOf(encoded);
@@ -347,7 +363,7 @@ export class Journal {
         const stayMs = park && !isRepeat && known >= STAY_ENTRIES_MIN ? (this.#parts.stay?.begin() ?? 0) : 0;
         this.#isStaying ||= stayMs > 0;
         if (stayMs > 0) return this.#call({ ...request, stayMs }, limitMs + stayMs);
-        // A repeat is a call of its own: the stream may be the reason for it.
+        // A repeated write uses a call of its own, since the stream may be why the first has failed.
         const streamed = isRepeat ? undefined : channel?.writeJournal(request, { deadlineMs: limitMs });
         return (streamed && (await streamed)) ?? (await this.#call(request, limitMs));
       });
@@ -406,7 +422,7 @@ export class Journal {
 
   #call(request: WriteJournalRequest, limitMs: number): Promise<WrittenJournal> {
     const { gateway } = this.#parts;
-    // A signal would cost each call more than its encoding. Nobody waits for a write when the worker has stopped.
+    // The call gets no abort signal, which would cost more than its encoding. Nobody waits for a write once the worker has stopped.
     return (gateway as Required<typeof gateway>).writeJournal(request, { deadlineMs: limitMs });
   }
 

@@ -8,9 +8,9 @@ export type Identity = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
 const NAME_LENGTH_MAX = 256;
 /** Begins the name of the step that records a true answer of `patched`. */
 export const PATCH_PREFIX = 'millrace:patch:';
-/** The value of such a step that a worker need not know. */
+/** The value of such a step for a deprecated patch. A handler need not ask for that entry. */
 export const DEPRECATED_PATCH = '"deprecated"';
-/** Another such value. It records a false answer that no entry would show. */
+/** The value of such a step for a false answer, which is recorded only after an interruption. A handler need not ask for it either. */
 export const OLD_WAY = 'false';
 /** Ends the lease token of an outcome while a step has run that has no entry. */
 export const CUT_OFF_SUFFIX = '+interrupted';
@@ -50,8 +50,8 @@ export function splitName(whole: string): { readonly base: string; readonly key?
   return at < 0 ? { base: whole } : { base: whole.slice(0, at), key: whole.slice(at + 1, -1) };
 }
 
-/** A step that stands for something that has become of the entry at this position, such as its undo. */
-export function sequelOf(name: string, what: string, position: number): Identity {
+/** The identity of a step that records something about the entry at this position, such as `pay (undo)`. */
+export function followUpOf(name: string, what: string, position: number): Identity {
   const suffix = ` (${what})`;
   const start = name.slice(0, NAME_LENGTH_MAX - suffix.length).replace(/\p{Surrogate}/u, '');
   return { kind: 'step', name: start + suffix, occurrence: position + 1 };
@@ -63,5 +63,5 @@ export function receiveName(names: readonly string[]): string {
   return whole.length <= NAME_LENGTH_MAX ? whole : `receive:#${createHash('sha256').update(whole).digest('hex')}`;
 }
 
-/** The order of texts in every language: JavaScript's own compares UTF-16 units. */
+/** Compares texts by code point, as all SDKs do. JavaScript's own order compares UTF-16 units. */
 export const byCodePoint = (one: string, other: string): number => Buffer.compare(Buffer.from(one), Buffer.from(other));

@@ -1,12 +1,13 @@
 /**
- * Reads a journal of format 0 for one execution: docs/reference/worker-protocol.md, "Old journals". It is needed for as long as a
- * run that began with such a journal may be asleep.
+ * Continues a journal of format 0, which SDKs of earlier releases have begun, for one execution of a handler. In that format names may
+ * repeat, races have no entries, and a step is tried once: its failure is recorded only if the handler goes on after it, and otherwise the
+ * job's next attempt runs the step again. See docs/reference/worker-protocol.md, "Old journals".
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { failureOf, isError } from '../job/errors.ts';
 import { asDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { idOf, type Journal } from './journal.ts';
-import { type Identity, SEALED_PREFIX, sequelOf, splitName } from './names.ts';
+import { followUpOf, type Identity, SEALED_PREFIX, splitName } from './names.ts';
 import type { StepEntry } from './step-code.ts';
 import { retryMarkOf, StepFailed } from './step-failed.ts';
 import type { UnreadEntries } from './unread-entries.ts';
@@ -55,7 +56,10 @@ export class OldJournal {
     return [...this.#written].some(([entry, at]) => journal.positionOf(idOf(entry)) !== at || !journal.settled[at]?.failure);
   }
 
-  /** Past the old way of a patch, this run says nothing about a new one. */
+  /**
+   * Notes a mistake that only an old journal allows, for `checkReplay`. Behind a patch that has answered false, the code is one that no new
+   * run reaches.
+   */
   allow(problem: string): void {
     if (!this.#isOnOldWay) this.newRunProblem ??= problem;
   }
@@ -97,11 +101,14 @@ export class OldJournal {
       const markAt = position === undefined ? undefined : this.#positionOf(rerunMarkOf(position));
       if (position === undefined || markAt === undefined) return latest;
       for (const entry of this.#journal.settled.slice(position, markAt + 1)) this.#unread.take(idOf(entry));
-      latest = sequelOf(step.name, 'rerun', position);
+      latest = followUpOf(step.name, 'rerun', position);
     }
   }
 
-  /** Throws if a round would take the entry of a further try of the round before. */
+  /**
+   * Rounds of a loop and tries of a step share one counter. Throws if the next round would get the entry of a further try of the round
+   * before.
+   */
   checkRound(step: Identity, pause: Identity): void {
     const before = this.#journal.settled[this.#positionOf({ ...step, occurrence: step.occurrence - 1 }) ?? -1];
     if (before?.failure && retryMarkOf(before) === undefined && this.#followsPause(step, pause)) throw new Error(LOWERED_ATTEMPTS);
@@ -154,7 +161,7 @@ export class OldJournal {
     const marks = reruns.map(({ position }) => ({ ...rerunMarkOf(position), durationMs: 0 }));
     return {
       entries: [...unsent.filter((entry): boolean => !isFinalFailure(entry)), ...marks],
-      failed: [...failures, ...reruns.map(({ name, position }) => sequelOf(name, 'rerun', position))],
+      failed: [...failures, ...reruns.map(({ name, position }) => followUpOf(name, 'rerun', position))],
     };
   }
 

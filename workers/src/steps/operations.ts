@@ -1,4 +1,8 @@
-/** The calls of one execution of a handler: docs/reference/steps.md, "Rules". */
+/**
+ * Implements `ctx.step`, `ctx.sleep`, `ctx.call` and the other durable operations for one execution of a handler. It checks their
+ * arguments, names their journal entries, asks the `Execution` for those, and turns each entry into a result or an error. The rules are in
+ * docs/reference/steps.md, "Rules".
+ */
 import { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
@@ -15,19 +19,19 @@ import { currentTry, isInsideStep, NESTED } from './inside-step.ts';
 import type { Journal } from './journal.ts';
 import { DEPRECATED_PATCH, entryName, type Identity } from './names.ts';
 import { CHECKPOINT_BETWEEN_STEPS, type OldJournal } from './old-journal.ts';
+import { FORGOTTEN, never, OperationPromise } from './operation-promise.ts';
 import { asFinal, refusalOf } from './refusal.ts';
 import { hasSameInputs, resultOf } from './results.ts';
 import { entryOfTry, runTry, StepArgument, type StepCode, type StepEntry } from './step-code.ts';
 import { endsTries, errorOf, journalFailureOf, retryMarkOf, StepFailed } from './step-failed.ts';
 import type { ChildOutcome, ChildUndoOption, KeyOption, PatchOptions, ReceiveOptions, StepOptions } from './steps.ts';
-import { FORGOTTEN, never, Use } from './use.ts';
 
 type Kind = JournalEntry['kind'];
 type OnSettled = (entry: JournalEntry) => void;
 
-/** As many as the broker takes. */
+/** The most races inside one another that the broker accepts. */
 const RACE_DEPTH_MAX = 16;
-/** Causes can form a cycle. */
+/** How far a chain of `cause` is followed. It can be a cycle. */
 const CAUSES_MAX = 16;
 
 const OTHER_INPUTS =
@@ -48,10 +52,10 @@ export class Operations {
   readonly #pending = new PendingOperations();
   /** The operations that were made since the handler was last idle, by their promises. */
   readonly #latest = new Map<unknown, Operation>();
-  readonly #unawaited = new Set<Use>();
+  readonly #unawaited = new Set<OperationPromise>();
   /** What the last try of each step has thrown in this execution. */
   readonly #thrown = new Map<Operation, unknown>();
-  /** The entries of the errors that the handler has got. */
+  /** For each error that the handler has received, the entry that it came from. */
   readonly #failures = new Map<unknown, Identity>();
   #hasStepResult = false;
 
@@ -134,15 +138,15 @@ export class Operations {
       const outer = currentBranches(this);
       if (outer.filter(({ group }) => group.race).length >= RACE_DEPTH_MAX)
         throw new RangeError(`Expected at most ${RACE_DEPTH_MAX} races inside one another`);
-      const beganAfter = this.#execution.given;
-      // Unlike a count of all races, its place stays when the code before it changes.
+      const beganAfter = this.#execution.receivedCount;
+      // A race is named by its position in the journal. Unlike a count of all races, that stays the same when earlier code changes.
       const place = `millrace:race:${beganAfter}`;
       const race = `${place}.${this.#next('step', place).occurrence}`;
       // An old journal knows no races: no entry decides one, and what the losers have begun goes on.
       const forks = this.#fork(operandsOf('race', given), this.#old ? {} : { race });
       return new Promise((resolve, reject) => {
         for (const { label, branch, ended } of forks) {
-          const end = { use: Use.of('race', label), beganAfter, branches: [...outer, branch], isEnd: true };
+          const end = { promise: OperationPromise.of('race', label), beganAfter, branches: [...outer, branch], isEnd: true };
           const decide = async (failure?: unknown): Promise<void> => {
             if (!branch.isPlain && !this.#old) await this.#endBranch(end, `${race}[${label}]`, failure);
             for (const other of forks) other.branch.isLost = other.branch !== branch;
@@ -173,9 +177,9 @@ export class Operations {
 
   outcomeOfReturn(end: Outcome): Outcome {
     if (end.kind !== 'complete' && end.kind !== 'later') return end;
-    // What was made since the handler was last idle has lost no race. It belongs to a function that nobody awaits.
+    // An operation that was made since the handler was last idle, and has lost no race, belongs to a function that nobody awaits.
     const forgotten =
-      [...this.#unawaited].find(({ isAwaited }) => !isAwaited) ?? [...this.#latest.values()].find((one) => !hasLost(one))?.use;
+      [...this.#unawaited].find(({ isAwaited }) => !isAwaited) ?? [...this.#latest.values()].find((one) => !hasLost(one))?.promise;
     return forgotten ? refusalOf('the result', `The handler has returned, but it never awaited ${forgotten.label}. ${FORGOTTEN}`) : end;
   }
 
@@ -183,7 +187,7 @@ export class Operations {
     const ofOld = this.#old?.outcomeOfThrow(error, (one) => this.#failures.get(one));
     if (ofOld) return ofOld;
     if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
-    // Its author may expect each attempt to call the handler anew.
+    // The author may expect each attempt to repeat the earlier steps too, so the message says that it does not.
     const wasRetriedAlone = !this.#old && this.#hasStepResult && (this.#failures.get(error)?.occurrence ?? 1) > 1;
     const remedy = wasRetriedAlone ? '. Its attempts repeat no earlier step: for that, loop with keys, or retry the run with fromStep' : '';
     return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}${remedy}`, { retries: 0, cause: error }));
@@ -202,12 +206,19 @@ export class Operations {
   /** A marker of an old journal is handed over in its order, like the result of a step. */
   async #askOldPatch(old: OldJournal, entry: StepEntry): Promise<boolean> {
     if (!old.takesPatch(entry)) return entry.value === DEPRECATED_PATCH;
-    const operation = { use: Use.of('patch', entry.name), beganAfter: this.#execution.given, branches: currentBranches(this) };
+    const operation = {
+      promise: OperationPromise.of('patch', entry.name),
+      beganAfter: this.#execution.receivedCount,
+      branches: currentBranches(this),
+    };
     await new Promise((onSettled) => this.#execution.request({ operation, entry, onSettled }));
     return true;
   }
 
-  /** The journal does not say whether its worker saved those between steps, and either guess could change the result. */
+  /**
+   * A checkpoint between steps stops a run with an old journal. The journal does not say whether its first worker saved it, and either
+   * guess could change the result.
+   */
   #admitOldCheckpoint(): boolean {
     if (this.#counts.size === 0 || this.#execution.isRunningCode || currentTry()) return true;
     if (!this.#execution.undoing) this.#execution.refuse(refusalOf('a checkpoint between steps', CHECKPOINT_BETWEEN_STEPS), true);
@@ -219,26 +230,28 @@ export class Operations {
     return this.#failures.get(error) ?? (isError(error) && depth < CAUSES_MAX ? this.#failureIn(error.cause, depth + 1) : undefined);
   }
 
-  /** By now each new operation is in its `ctx.all` or `ctx.race`. */
+  /** Checks the operations that were made since the handler was last idle. Only now is each known to be in a `ctx.all` or `ctx.race`. */
   #onIdle(): void {
     for (const operation of this.#latest.values()) {
-      if (!operation.use.isAwaited) this.#unawaited.add(operation.use);
-      if (!hasLost(operation)) void this.#guarded(operation.use.label, () => this.#addPending(operation), []);
+      if (!operation.promise.isAwaited) this.#unawaited.add(operation.promise);
+      if (!hasLost(operation)) void this.#guarded(operation.promise.label, () => this.#addPending(operation), []);
     }
     this.#latest.clear();
   }
 
-  /** In an old journal, the broker infers which wait was abandoned. */
+  /** An old journal may have a wait beside another operation, because the broker infers there which wait was abandoned. */
   #addPending(operation: Operation): void {
     try {
       this.#pending.add(operation);
     } catch (error) {
       if (!this.#old) throw error;
-      this.#old.allow(`${operation.use.label}. ${messageOf(error)}`);
+      this.#old.allow(`${operation.promise.label}. ${messageOf(error)}`);
     }
   }
 
-  /** Refuses what `call` throws. */
+  /**
+   * Runs `call`. What it throws is a mistake of the handler, which ends the execution, and the handler gets a promise that never settles.
+   */
   #guarded<T>(label: string, call: () => T, branches = currentBranches(this)): T | Promise<never> {
     try {
       if (this.#execution.isRunningCode && isInsideStep(this.#execution)) throw new Error(NESTED);
@@ -250,31 +263,31 @@ export class Operations {
   }
 
   #operation(kind: Kind, name: string, begin: (operation: Operation, onSettled: OnSettled) => void): Promise<unknown> {
-    const use = Use.of(kind, name);
-    const operation: Operation = { use, beganAfter: this.#execution.given, branches: currentBranches(this) };
-    this.#latest.set(use, operation);
-    void this.#guarded(use.label, () => begin(operation, (entry) => this.#settle(operation, name, entry)));
-    return use;
+    const promise = OperationPromise.of(kind, name);
+    const operation: Operation = { promise, beganAfter: this.#execution.receivedCount, branches: currentBranches(this) };
+    this.#latest.set(promise, operation);
+    void this.#guarded(promise.label, () => begin(operation, (entry) => this.#settle(operation, name, entry)));
+    return promise;
   }
 
   #settle(operation: Operation, name: string, entry: JournalEntry): void {
-    const { use, opening } = operation;
+    const { promise, opening } = operation;
     const { failure } = entry;
     operation.hasSettled = true;
     this.#pending.delete(operation);
-    if (opening && failure?.type === 'JournalFull') return this.#execution.refuse(refusalOf(use.label, failure.message));
+    if (opening && failure?.type === 'JournalFull') return this.#execution.refuse(refusalOf(promise.label, failure.message));
     try {
       if (opening && !hasSameInputs(opening, entry)) throw new Error(OTHER_INPUTS);
       const value = resultOf(name, entry, this.#journal.outcomes.get(entry), this.#scope.codec);
       if (entry.fanOut && !failure)
         for (const child of value as ChildOutcome<unknown>[]) if (child.status === 'rejected') this.#failures.set(child.reason, entry);
-      if (!failure) return use.resolve(value);
+      if (!failure) return promise.resolve(value);
       const thrown = this.#thrown.get(operation);
       const error = errorOf(name, failure, value as object | undefined, this.#old && this.#thrown.has(operation) ? { cause: thrown } : {});
       this.#failures.set(error, entry);
-      use.reject(isError(thrown) && thrown.stack ? Object.assign(error, { stack: thrown.stack }) : error);
+      promise.reject(isError(thrown) && thrown.stack ? Object.assign(error, { stack: thrown.stack }) : error);
     } catch (error) {
-      this.#execution.refuse(refusalOf(`the result of ${use.label}`, error), true);
+      this.#execution.refuse(refusalOf(`the result of ${promise.label}`, error), true);
     }
   }
 
@@ -288,7 +301,7 @@ export class Operations {
     return identity;
   }
 
-  /** In an old journal, a name may repeat once its last use has ended. */
+  /** The identity of an operation whose name must not repeat. In an old journal it may, once its last use has ended. */
   #unique(operation: Operation, kind: Kind, name: string): Identity {
     const identity = this.#next(kind, name);
     const before = this.#old && this.#rounds.get(`${kind}:${name}`);
@@ -296,7 +309,7 @@ export class Operations {
     if (identity.occurrence === 1) return identity;
     const problem = `The run has used the name '${name}' before. Give each use its own name or key, such as { key: order.id }`;
     if (!before || !(before.hasSettled || hasLost(before))) throw new Error(problem);
-    this.#old?.allow(`${operation.use.label}. ${problem}`);
+    this.#old?.allow(`${operation.promise.label}. ${problem}`);
     return identity;
   }
 
@@ -305,7 +318,10 @@ export class Operations {
     this.#execution.request({ operation, entry: { ...opening, name, occurrence }, onSettled });
   }
 
-  /** The journal says whether a try is followed by another, so that other `attempts` do not change the past. */
+  /**
+   * Tries a step until it succeeds or fails for good, and resolves with the last entry. For a recorded try the journal says whether another
+   * follows, so a change of `attempts` in the code does not change a replay.
+   */
   async #tryAll(operation: Operation, first: Identity, code: StepCode, tries: Tries): Promise<JournalEntry> {
     const [execution, old, { name }] = [this.#execution, this.#old, first];
     const id = `${this.#job.id ?? this.#job.key}:${name}:${first.occurrence}`;
@@ -359,7 +375,7 @@ export class Operations {
       const operation = this.#latest.get(operand);
       const branch: Branch = { group, isPlain: operation !== undefined, isLost: false };
       if (operation) operation.branches = [...outer, branch];
-      return { label, branch, ended: operation?.use ?? runAsBranch(this, [...outer, branch], operand as () => unknown) };
+      return { label, branch, ended: operation?.promise ?? runAsBranch(this, [...outer, branch], operand as () => unknown) };
     });
   }
 

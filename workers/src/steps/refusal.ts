@@ -1,37 +1,47 @@
-/** Ends an execution whose handler must not go on. The handler does not get the error: it would take it for a failure of its step. */
+/**
+ * The outcomes with which the worker itself ends an execution, after a mistake of the handler or when its code does not match the journal.
+ * The handler does not get these errors, because it could catch them as failures of its steps.
+ */
 import type { AttemptScope } from '../execution/attempt.ts';
 import { messageOf, NonRetryable } from '../job/errors.ts';
 import { concealed } from '../job/job-codec.ts';
 import { asDeparture, type FailOutcome, type Outcome, outcome, parkedOutcome } from '../job/outcome.ts';
 import { type Journal, unstoredStepText } from './journal.ts';
 
-/** An incident, which undoes nothing. */
+/** A failure that always raises an incident, so that a bad release neither ends nor undoes a run. */
 export function refusalOf(label: string, error: unknown): FailOutcome {
   const message = `The worker refused ${label}. ${messageOf(error)}`;
   return asDeparture(outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) }));
 }
 
-/** Leaves a run to a worker that fits its journal. Without an entry, the failure becomes an incident. */
+/**
+ * Hands the run back to the broker, for a worker whose code matches its journal. If the journal has no entry, any code matches it, so the
+ * failure becomes an incident.
+ */
 export async function handBack({ codec }: AttemptScope, journal: Journal, failure: FailOutcome): Promise<Outcome> {
   const problem = codec ? concealed(failure.message, codec) : failure.message;
   if (!(journal.hasEntries && (await journal.handBack(problem)))) return asDeparture(failure);
   return journal.isParked ? parkedOutcome() : outcome.giveBack();
 }
 
-/** It survives interceptors that copy an outcome, unlike the cause, which a codec replaces. */
+/** A symbol property survives interceptors that copy an outcome. The `cause` would not do, since a codec replaces it. */
 const finalMark = Symbol.for('millrace.finalFailure');
 
-/** Marks an uncaught `NonRetryable`, or final failure of a step or call. */
+/** Marks a failure that may undo the run: an uncaught `NonRetryable`, or the final failure of a step or call. */
 export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMark]: true });
 
-/** How a delivery ends. `refusal` is that of a checkpoint, which takes the place of what the handler has decided. */
+/** The outcome that is sent for a delivery. `own` is that of the handler. `refusal` is set if a checkpoint was refused, and replaces it. */
 export function finalOutcome(own: Outcome, refusal: Outcome | undefined, journal: Journal | undefined): Outcome {
-  // Only the timeout ends an attempt during that write.
+  // Only the task's timeout can end an attempt while a step's result is being stored. A retry would run that step again, so it is an
+  // incident.
   if (own.kind === 'fail' && journal?.isStoringResult) return asDeparture({ ...own, retries: 0, message: unstoredStepText(own.message) });
   return own.kind === 'later' || own.kind === 'giveBack' ? own : guardingUndo(refusal ?? own, journal);
 }
 
-/** No other failure may start an undo. In an old journal, steps fail by the attempts of their job. */
+/**
+ * Turns a failure into an incident if it would undo the run without being marked by `asFinal`, since it may be a bug. An old journal is
+ * exempt, because its steps fail through the attempts of the job.
+ */
 function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
   if (end.kind !== 'fail' || !journal || journal.isOld || finalMark in end || NonRetryable.is(end.cause)) return end;
   return journal.settled.some(({ hasUndo }) => hasUndo) ? asDeparture({ ...end }) : end;

@@ -1,4 +1,4 @@
-/** How the handler of one task is held to its journal. */
+/** The settings of the step machine that all jobs of one task share. */
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { Job } from '../job/job.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -15,7 +15,7 @@ interface Given {
 export class StepRules {
   #hasWarned = false;
   readonly #task: Policy;
-  /** `replay each step`: before each step that follows a new entry. `dry`: nothing new begins. */
+  /** Only for tests. `replay each step` replays the handler between any two steps. `dry` only follows the journal, and starts nothing. */
   readonly trial: 'replay each step' | 'dry' | undefined;
 
   constructor({ trial, task = {} }: Given) {

@@ -10,7 +10,7 @@ import { failureOf } from '../job/errors.ts';
 import { type FailOutcome, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { askedPauseMs, type Opening, SINGLE_TRY, type Tries } from './entries.ts';
 import { idOf, type Journal } from './journal.ts';
-import { type Identity, sequelOf } from './names.ts';
+import { followUpOf, type Identity } from './names.ts';
 import { refusalOf } from './refusal.ts';
 import { hasSameInputs, resultOf, storedValue } from './results.ts';
 import { type EndedTry, runTry, StepArgument, type StepCode } from './step-code.ts';
@@ -50,7 +50,7 @@ export class Undoing {
     this.#scope = scope;
     this.#ctx = ctx;
     for (const [position, entry] of [...journal.settled.entries()].reverse())
-      if (entry.hasUndo && !this.#isRecorded(sequelOf(entry.name, 'undo', position))) this.#due.set(idOf(entry), { entry, position });
+      if (entry.hasUndo && !this.#isRecorded(followUpOf(entry.name, 'undo', position))) this.#due.set(idOf(entry), { entry, position });
   }
 
   /** The handler has supplied each undo, and is not needed any more. */
@@ -63,7 +63,7 @@ export class Undoing {
     const [due, { undo }] = [this.#due.get(idOf(step)), tries];
     if (!due || !undo) return;
     const code: StepCode = (running) => undo(storedValue({ name, value: due.entry.value }, this.#scope.codec), running);
-    const record = sequelOf(due.entry.name, 'undo', due.position);
+    const record = followUpOf(due.entry.name, 'undo', due.position);
     this.#supplied.set(idOf(step), () => [{ name, idempotencyKey: `${stepId}:undo`, record, tries, code }]);
   }
 
@@ -80,7 +80,7 @@ export class Undoing {
       return {
         name: entry.fanOut ? name : entry.name,
         idempotencyKey: `${this.#jobId}:${name}:${entry.occurrence}:undo`,
-        record: sequelOf(entry.name, entry.fanOut ? `undo ${index}` : 'undo', position),
+        record: followUpOf(entry.name, entry.fanOut ? `undo ${index}` : 'undo', position),
         tries: SINGLE_TRY,
         code: ({ id, signal }) => undo(result(), { id, signal, input: input() }),
       };
@@ -128,7 +128,13 @@ export class Undoing {
     const isRetried = count < tries.attempts;
     if (!tries.hasOwnAttempts || endsTries(failure) || signal.aborted)
       return end.kind === 'fail' ? { ...end, message: last.message } : last;
-    await this.#write({ ...sequelOf(name, 'undo failed', settled.length), kind: 'step', value: retryMark(isRetried), failure, durationMs });
+    await this.#write({
+      ...followUpOf(name, 'undo failed', settled.length),
+      kind: 'step',
+      value: retryMark(isRetried),
+      failure,
+      durationMs,
+    });
     return isRetried ? { ...outcome.giveBack(), backoff: Math.max(tries.pauseMs(count), askedPauseMs(result, this.#ctx)) } : last;
   }
 

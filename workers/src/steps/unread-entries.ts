@@ -1,4 +1,7 @@
-/** The entries of a journal that the handler has not asked for. While there is one, the worker cannot account for the journal. */
+/**
+ * The entries of a journal that the replayed handler has not asked for yet. While there is one, nothing new may start, because the code may
+ * differ from that which wrote the journal.
+ */
 import type { JournalEntry } from '@millrace/client';
 import { idOf } from './journal.ts';
 import { DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, SEALED_PREFIX, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';

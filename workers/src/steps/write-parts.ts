@@ -8,7 +8,7 @@ const PART_LENGTH_MAX = 1_000_000;
 /** Most inputs of a `callAll` in one request. */
 const PART_INPUTS_MAX = 5_000;
 
-/** It has no value that could hold a sealed name, so it keeps its own. */
+/** The entries that announce and finish the undos bypass the codec. They have no value in which it could keep a sealed name. */
 const isUndoMark = (entry: NewJournalEntry): boolean => entry.kind === 'step' && entry.undo !== undefined;
 
 export async function encodeEntries(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<NewJournalEntry[]> {
@@ -23,7 +23,7 @@ export async function encodeEntries(entries: readonly NewJournalEntry[], codec: 
   return [...entries.filter(isUndoMark), ...encoded];
 }
 
-/** A mark has the name that the entry of its step will have. */
+/** Encodes the names of steps that have started or failed without an entry. Each gets the name that its entry would have. */
 export async function encodeMarks(
   { started = [], failed = [] }: { readonly started?: readonly Identity[]; readonly failed?: readonly Identity[] },
   codec: JobCodec,

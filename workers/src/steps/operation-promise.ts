@@ -1,27 +1,29 @@
-/** The promise that a handler gets from its journal. */
+/**
+ * The promise that a handler gets for a durable operation. It notices whether it is awaited, so that a forgotten `await` can be refused.
+ */
 
 export const FORGOTTEN = 'Await it, and each async function that makes it: use for...of or Promise.all in place of forEach';
 
 export const never = (): Promise<never> => new Promise(() => {});
 
 /** One call of `ctx.step`, `ctx.sleep`, `ctx.waitFor` or `ctx.call`. It notices whether the handler awaits it. */
-export class Use extends Promise<unknown> {
+export class OperationPromise extends Promise<unknown> {
   isAwaited = false;
   label = '';
   resolve: (value: unknown) => void = () => {};
   reject: (error: unknown) => void = () => {};
 
-  static of(kind: string, name: unknown): Use {
-    let ends!: readonly [Use['resolve'], Use['reject']];
-    const use = new Use((...given) => (ends = given));
-    use.label = typeof name === 'string' ? `the ${kind} '${name}'` : `a ${kind}`;
-    use.resolve = ends[0];
-    use.reject = (error) => {
+  static of(kind: string, name: unknown): OperationPromise {
+    let ends!: readonly [OperationPromise['resolve'], OperationPromise['reject']];
+    const promise = new OperationPromise((...given) => (ends = given));
+    promise.label = typeof name === 'string' ? `the ${kind} '${name}'` : `a ${kind}`;
+    promise.resolve = ends[0];
+    promise.reject = (error) => {
       // The handler may await it later, so a failure must not end the process.
-      void Promise.prototype.then.call(use, undefined, () => {});
+      void Promise.prototype.then.call(promise, undefined, () => {});
       ends[1](error);
     };
-    return use;
+    return promise;
   }
 
   static override get [Symbol.species](): PromiseConstructor {
