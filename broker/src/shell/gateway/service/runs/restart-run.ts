@@ -113,7 +113,7 @@ async function start(source: Source, change: Change, context: ServiceContext, re
     keepIdMs: BigInt(options.keepIdMs),
     requestId: `millrace:retry:${key}`,
   };
-  const request = { job, journal, checkpoint, jobId, formerKey: BigInt(key), output: '' };
+  const request = { job, journal, checkpoint, jobId, formerKey: BigInt(key), output: '', waits: [] };
   if (journal.length > 0 && jobId !== '') {
     const output = await keptOutput(BigInt(key), journal, REQUEST_BYTES_MAX - RunToRestart.encode(request).finish().length, context);
     if (isProblem<Refusal>(output)) return { ...output, isUnwritten: true };
