@@ -47,6 +47,9 @@ func WithCircuitBreaker(settings CircuitBreaker) TaskOption {
 	}
 }
 
+// A trial may run for ten times OpenFor, and at least for trialTimeMin.
+const trialTimeMin = 5 * time.Second
+
 // A circuit is nil for a job type without a breaker.
 type circuit struct {
 	CircuitBreaker
@@ -58,6 +61,7 @@ type circuit struct {
 	recent   []bool
 	failures int
 	trial    *heldJob
+	overdue  *time.Timer
 	triage   circuitTriage
 }
 
@@ -91,8 +95,18 @@ func (c *circuit) admit(held *heldJob, attempt int) *outcome {
 	if c.state == CircuitHalfOpen {
 		c.trial = held
 		c.task.gate.set(byBreaker, true)
+		c.overdue = time.AfterFunc(max(10*c.OpenFor, trialTimeMin), func() { c.closeDespite(held) })
 	}
 	return nil
+}
+
+// closeDespite keeps a trial that hangs from holding back its job type.
+func (c *circuit) closeDespite(trial *heldJob) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.trial == trial {
+		c.enter(trial.session, CircuitClosed)
+	}
 }
 
 // record takes what is sent for a job, or nil.
@@ -156,6 +170,9 @@ func (c *circuit) open(s *session) {
 }
 
 func (c *circuit) enter(s *session, state CircuitState) {
+	if c.trial != nil {
+		c.overdue.Stop()
+	}
 	isChange := c.state != state
 	c.state, c.trial, c.recent, c.failures = state, nil, nil, 0
 	c.task.gate.set(byBreaker, state == CircuitOpen)

@@ -31,6 +31,7 @@ func TestProduction(t *testing.T) {
 			})
 		}
 	}
+	t.Run("breaker-hanging-trial", func(t *testing.T) { testBreakerWithHangingTrial(newRig(t, broker)) })
 	t.Run("breaker-bad-jobs", func(t *testing.T) { testBreakerWithBadJobs(newRig(t, broker)) })
 	t.Run("results", func(t *testing.T) { testPlainResults(newRig(t, broker)) })
 	t.Run("panic", func(t *testing.T) { testOnFailureAfterPanic(newRig(t, broker)) })
@@ -138,6 +139,27 @@ func testBreaker(r *rig) {
 	for _, change := range []string{"<open after 2>", "<half-open after 2>", "<open after 3>", "<half-open after 3>", "<closed after 4>"} {
 		r.equal(r.count(change), 1)
 	}
+}
+
+func testBreakerWithHangingTrial(r *rig) {
+	var calls atomic.Int32
+	release := make(chan struct{})
+	r.worker.Handle(r.Name(), func(context.Context, *worker.Job) (any, error) {
+		switch calls.Add(1) {
+		case 1:
+			return nil, errDeclined
+		case 2:
+			<-release
+		}
+		return nil, nil
+	}, worker.WithCircuitBreaker(worker.CircuitBreaker{Volume: 1, OpenFor: 50 * time.Millisecond}))
+	run(r.T, r.worker)
+	defer close(release)
+	r.equal(r.awaitEnd(r.enqueue(r.Name(), 1)) != nil, true)
+	until(r.T, "the open circuit", func() bool { return r.count("worker-circuit-open") == 1 })
+	r.enqueue(r.Name(), 1)
+	until(r.T, "the trial", func() bool { return calls.Load() == 2 })
+	r.must(r.awaitEnd(r.enqueue(r.Name(), 1)))
 }
 
 func testBreakerWithBadJobs(r *rig) {

@@ -108,6 +108,29 @@ async def test_an_open_circuit_lets_one_trial_through(broker: TestBroker) -> Non
     assert " ".join(events) == "job job open half-open job open half-open job closed job job job"
 
 
+async def test_a_trial_that_hangs_closes_the_circuit(broker: TestBroker) -> None:
+    client, states, release = broker.client, list[str](), asyncio.Event()
+    breaker = CircuitBreaker(volume=1, open_for=0.05, on_change=lambda to, _: states.append(to))
+    worker, calls = Worker(client, circuit_breaker=breaker), list[int]()
+
+    @worker.task("hanging-trial")
+    async def hang(job: Job[Any]) -> None:
+        calls.append(job.key)
+        if len(calls) == 1:
+            raise ConnectionError
+        if len(calls) == 2:
+            await release.wait()
+
+    async with worker:
+        await client.enqueue("hanging-trial", attempts=1)
+        await until(lambda: "half-open" in states)
+        await client.enqueue("hanging-trial")
+        await until(lambda: len(calls) == 2)
+        await client.result(await client.enqueue("hanging-trial"))
+        release.set()
+    assert states == ["open", "half-open", "closed"]
+
+
 async def test_bad_jobs_do_not_keep_the_circuit_open(broker: TestBroker) -> None:
     client, states, calls = broker.client, list[str](), list[str]()
     breaker = CircuitBreaker(volume=2, open_for=0.2, on_change=lambda to, _: states.append(to))

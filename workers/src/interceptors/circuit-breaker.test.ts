@@ -135,8 +135,20 @@ test('the end of a job from before the outage starts no second trial', async () 
   expect(begun).toEqual(['old', 'trial', 'next']);
 });
 
+test('a trial that hangs closes the circuit after ten times openFor', async () => {
+  const states: string[] = [];
+  const { timing, add, completed } = setUpTrials({ onChange: (state) => states.push(state) });
+  await add('bad');
+  await add('trial');
+  await add('next', 0);
+  await timing.advance(105_000);
+  expect(completed()).toBe(0);
+  await timing.advance(10_000);
+  expect([completed(), states]).toEqual([1, ['open', 'half-open', 'closed']]);
+});
+
 test('another job is tried when the trial is abandoned', async () => {
-  const { timing, add, completed } = setUpTrials();
+  const { timing, add, completed } = setUpTrials({ openFor: '40s' });
   await add('bad');
   await add('trial');
   await add('next', 0);

@@ -6,7 +6,6 @@
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import { unlessAbandoned } from '../execution/attempt.ts';
 import { peekSignal } from '../execution/handler-context.ts';
-import { LONG_MS } from '../execution/lease.ts';
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
 import type { JobContext } from '../job/context.ts';
 import { settle } from '../job/handler.ts';
@@ -37,6 +36,9 @@ export interface CircuitBreakerOptions {
 /** `closed`: all demand; `open`: none; `half-open`: one job. */
 export type BreakerState = 'closed' | 'open' | 'half-open';
 
+/** A trial may run for ten times `openFor`, and at least so many milliseconds. */
+const TRIAL_MS_MIN = 5_000;
+
 const optionNames: NamesOf<CircuitBreakerOptions> = {
   failureRatio: true,
   window: true,
@@ -51,7 +53,7 @@ const optionNames: NamesOf<CircuitBreakerOptions> = {
  * worker requests no such jobs, and gives back those that still arrive.
  *
  * Bad jobs do not keep it open: only a job's first failure counts, and no permanent one such as `NonRetryable`.
- * The trial is the waiting job that has failed least.
+ * The trial is the waiting job that has failed least. One that outlasts ten times `openFor` closes the circuit.
  *
  * @example
  * worker({ use: [circuitBreaker({ failureRatio: 0.5, openFor: '1m' })] });
@@ -120,7 +122,13 @@ class Circuit {
       this.#notify();
     }
     const working = next(ctx);
-    const end = await (isTrial ? this.#endOfTrial(working, ctx) : working);
+    const ending = isTrial ? unlessAbandoned(working, peekSignal(ctx), this.#timing) : working;
+    // A trial that hangs must not hold back its job type, and one that is only slow would never be in time.
+    if (isTrial && !(await within(this.#timing, Math.max(10 * this.#openMs, TRIAL_MS_MIN), ending))) {
+      this.#change('closed');
+      return working;
+    }
+    const end = await ending;
     const hasFailed = end?.kind === 'fail';
     if (hasFailed) this.#log = ctx.log;
     if (end === undefined || !isEvidence(end)) {
@@ -133,12 +141,6 @@ class Circuit {
       this.#change(hasFailed ? 'open' : 'closed');
     } else if (this.#triage.record(attempt, hasFailed) && this.#state === 'closed') this.#count(hasFailed);
     return working;
-  }
-
-  /** A trial that never ends must not hold back the next one. Its handler may go on. */
-  async #endOfTrial(working: Promise<Outcome>, ctx: JobContext): Promise<Outcome | undefined> {
-    const ending = unlessAbandoned(working, peekSignal(ctx), this.#timing);
-    return (await within(this.#timing, LONG_MS, ending)) ? ending : undefined;
   }
 
   demandLimit(): DemandLimit {

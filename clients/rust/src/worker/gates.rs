@@ -18,11 +18,15 @@ use crate::Error;
 use crate::contract::millrace::v1::FailOutcome;
 use crate::contract::millrace::v1::outcome::Kind;
 
+/// A trial may run for ten times `open_for`, and at least so long.
+const TRIAL_TIME_MIN: Duration = Duration::from_secs(5);
+
 #[derive(Default)]
 pub(super) struct Gate {
     is_paused: bool,
     circuit: Circuit,
     triage: CircuitTriage,
+    trials: u64,
     shut: watch::Sender<bool>,
 }
 
@@ -106,9 +110,25 @@ impl Session {
             let fail = FailOutcome { retries: claim.retries, backoff_ms, message: GIVEN_BACK.to_owned(), ..Default::default() };
             self.report(state, claim.key, Ok(Kind::Fail(fail)));
         } else if is_trial {
-            self.set_circuit(state, claim.task, Circuit::Trying(claim.key));
+            self.begin_trial(state, claim, rules.open_for.saturating_mul(10).max(TRIAL_TIME_MIN));
         }
         backoff_ms == 0
+    }
+
+    /// The circuit closes after `limit`, because a trial that hangs must not hold back its job type.
+    fn begin_trial(self: &Arc<Self>, state: &mut State, claim: &Claim, limit: Duration) {
+        let (session, task) = (self.clone(), claim.task);
+        self.set_circuit(state, task, Circuit::Trying(claim.key));
+        state.gates[task].trials += 1;
+        let trial = state.gates[task].trials;
+        self.runtime.spawn(async move {
+            if session.demand.run_until_cancelled(sleep(limit)).await.is_some() {
+                let mut state = session.lock();
+                if state.gates[task].trials == trial && matches!(state.gates[task].circuit, Circuit::Trying(_)) {
+                    session.set_circuit(&mut state, task, Circuit::default());
+                }
+            }
+        });
     }
 
     pub(super) fn note_outcome(self: &Arc<Self>, state: &mut State, task: usize, key: i64, outcome: Option<&Kind>) {

@@ -44,6 +44,7 @@ async fn a_service_operates_its_jobs() -> Result<()> {
         Box::pin(all_jobs_run_between_rapid_pauses(&client, source)).await?;
     }
     Box::pin(an_open_circuit_spares_jobs(&client)).await?;
+    Box::pin(a_trial_that_hangs_closes_the_circuit(&client)).await?;
     Box::pin(bad_jobs_do_not_keep_the_circuit_open(&client)).await?;
     Box::pin(permanent_failures_do_not_open_the_circuit(&client)).await?;
     Box::pin(another_program_completes_a_job(&client)).await
@@ -155,6 +156,29 @@ async fn an_open_circuit_spares_jobs(client: &Client) -> Result<()> {
     let trying = start(worker(MOMENT));
     client.result_of(&run, WAIT_MAX).await?;
     assert_eq!((failed(), trying.metrics().types["flaky"].surplus), (Some((1, 0)), 0));
+    Ok(())
+}
+
+async fn a_trial_that_hangs_closes_the_circuit(client: &Client) -> Result<()> {
+    let (tell, mut told) = unbounded_channel();
+    let breaker = CircuitBreaker::new().volume(1).open_for(MOMENT);
+    // The attempts of a job say what it does.
+    let monitor = start(Worker::new(client.clone()).circuit_breaker(breaker).handle("hanging", move |job: Job<()>| {
+        tell.send(job.retries).unwrap();
+        async move {
+            match job.retries {
+                1 => Err(JobError::from(std::fmt::Error)),
+                2 => std::future::pending().await,
+                _ => Ok(()),
+            }
+        }
+    }));
+    client.enqueue(NewJob::of("hanging").attempts(1)).await?;
+    until(|| monitor.metrics().types.get("hanging").is_some_and(|figures| figures.settled.failed == 1)).await;
+    client.enqueue(NewJob::of("hanging").attempts(2)).await?;
+    assert_eq!([told.recv().await, told.recv().await], [Some(1), Some(2)]);
+    let run = client.enqueue(NewJob::of("hanging").attempts(3)).await?;
+    client.result_of(&run, WAIT_MAX).await?;
     Ok(())
 }
 

@@ -60,6 +60,10 @@ def _attempt_of(held: HeldJob) -> int:
         return 1
 
 
+_TRIAL_SECONDS_MIN = 5
+"""A trial may run for ten times `open_for`, and at least so long."""
+
+
 def _blames_job(failure: Failed) -> bool:
     """Return whether it is permanent, and so says nothing about the service."""
     if failure.retries > 0 or failure.cause is None:
@@ -89,6 +93,9 @@ class Circuit:
         if is_trial:
             self._trial = held
             self._gate.set("circuit", holds=True)
+            # A trial that hangs must not hold back its job type.
+            limit = max(10 * seconds(self._options.open_for), _TRIAL_SECONDS_MIN)
+            self._timer = asyncio.get_running_loop().call_later(limit, self._change, "closed")
         return None
 
     def ended(self, held: HeldJob) -> None:
@@ -101,6 +108,7 @@ class Circuit:
             counts = outcome is not None and not isinstance(outcome, GivenBack)
         if held is self._trial:
             self._trial = None
+            self.stop()
             if counts:
                 self._triage.record_trial(key, attempt, has_failed=has_failed)
                 self._change("open" if has_failed else "closed")
@@ -115,13 +123,13 @@ class Circuit:
                 self._change("open")
 
     def stop(self) -> None:
-        """Begin no further trial."""
+        """Cancel the timer that begins or ends a trial."""
         if self._timer is not None:
             self._timer.cancel()
 
     def _change(self, state: CircuitState) -> None:
         loop, options = asyncio.get_running_loop(), self._options
-        self._state = state
+        self._state, self._trial = state, None
         self._failures.clear()
         self._gate.set("circuit", holds=state == "open")
         if state == "open":

@@ -15,6 +15,9 @@ final class Circuit {
     TRYING
   }
 
+  /** A trial may run for ten times {@code openFor}, and at least so long. */
+  private static final long TRIAL_MS_MIN = 5_000;
+
   private final Session session;
   private final CircuitBreaker settings;
   private final Runnable onChange;
@@ -25,6 +28,7 @@ final class Circuit {
 
   private State state = State.CLOSED;
   private long trialKey;
+  private long trials;
 
   Circuit(Session session, CircuitBreaker settings, Runnable onChange) {
     this.session = session;
@@ -48,8 +52,20 @@ final class Circuit {
     if (state == State.HALF_OPEN && job.postponedMs == 0) {
       trialKey = key;
       moveTo(State.TRYING);
+      trials++;
+      var trial = trials;
+      var limitMs = Math.max(settings.openFor().multipliedBy(10).toMillis(), TRIAL_MS_MIN);
+      session.timer.schedule(
+          () -> session.locked(() -> closeDespite(trial)), limitMs, TimeUnit.MILLISECONDS);
     }
     return job.postponedMs == 0;
+  }
+
+  /** A trial that hangs must not hold back its job type. */
+  private void closeDespite(long trial) {
+    if (state == State.TRYING && trial == trials) {
+      moveTo(State.CLOSED);
+    }
   }
 
   void settled(Held job, Ending how) {

@@ -262,6 +262,36 @@ class OperationTest {
     }
 
     @Test
+    void aTrialThatHangsClosesTheCircuit() {
+      var calls = new AtomicInteger();
+      var trial = new CountDownLatch(1);
+      try (var worker =
+          Worker.builder(client)
+              .circuitBreaker(new CircuitBreaker(1, 1, 1, Duration.ofMillis(50)))
+              .handle(
+                  "hanging",
+                  job -> {
+                    var call = calls.incrementAndGet();
+                    if (call == 1) {
+                      throw new IOException("down");
+                    }
+                    if (call == 2) {
+                      trial.await();
+                    }
+                    return null;
+                  })
+              .start()) {
+        enqueue("hanging");
+        until(() -> settled(worker, "hanging", "failed") == 1);
+        enqueue("hanging");
+        until(() -> calls.get() == 2);
+        client.result(enqueue("hanging"), WAIT);
+        assertEquals(3, calls.get());
+        trial.countDown();
+      }
+    }
+
+    @Test
     void anotherProgramCompletesAJob() throws InterruptedException {
       var keys = new LinkedBlockingQueue<Long>();
       var reader = InMemoryMetricReader.create();
