@@ -41,8 +41,11 @@ test.each([fromStream, mergeClusters])('a source without its cluster is refused:
   expect(() => Reflect.apply(source, undefined, ['a'])).toThrow('Expected a cluster before the job type');
 });
 
+test('mergeJobs refuses a limit, which it would not keep', () => {
+  expect(() => Reflect.apply(mergeJobs, undefined, [handler, 2])).toThrow('set max in the options of the source');
+});
+
 test.each([
-  ['mergeJobs with a limit', () => Reflect.apply(mergeJobs, undefined, [handler, 2]) as never, ['worker-limit-ignored']],
   ['mergeJobs', () => mergeJobs(handler), []],
   ['groupByKey without a key', () => groupByKey((job) => job.variables['misspelt'] as string, handler), ['worker-key-missing']],
   ['groupByKey with an empty key', () => groupByKey(() => '', handler), []],

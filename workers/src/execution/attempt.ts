@@ -65,6 +65,8 @@ export interface AttemptScope {
   onResultDropped?(): void;
   /** Counts `maxLifetime` from now. */
   restartLifetime?(): void;
+  /** Lets another job use the slot of this one, or ends that. */
+  setSlotLent?(isLent: boolean): void;
   /** Sets {@link lost} if the lease is over. */
   checkLease(): void;
   /** The job as it was delivered, or a copy of `from`, with the checkpoints so far. */

@@ -175,6 +175,10 @@ export class JobRun implements AttemptScope {
     this.#held.lease.restartLifetime();
   }
 
+  setSlotLent(isLent: boolean): void {
+    this.#worker.slots.setLent(this.#held.slot, isLent);
+  }
+
   checkLease(): void {
     this.#held.lease.expire(this.timing.now());
   }

@@ -58,6 +58,7 @@ export class Slots {
   /** Must be called before the credit of the job is released. */
   leave(slot: Slot): void {
     this.#stopStaying(slot);
+    this.#endLoan(slot);
     if (this.#isAwaited) this.#returning.get(slot)?.(false);
     this.#vacate(slot);
   }
@@ -79,6 +80,14 @@ export class Slots {
     const { isLent } = slot;
     this.#stopStaying(slot);
     return isLent ? this.#wait(slot, this.#returning, waitMsMax) : slot.isTaken;
+  }
+
+  /** Frees the slot of a job that rests in an RxJS operator, or takes it back even if none is free: an operator cannot be made to wait. */
+  setLent(slot: Slot, isLent: boolean): void {
+    if (isLent && slot.isTaken) this.#lend(slot);
+    if (isLent || !slot.isLent) return;
+    this.#endLoan(slot);
+    this.#occupy(slot);
   }
 
   get #isAwaited(): boolean {
@@ -133,10 +142,14 @@ export class Slots {
     if (!stay) return;
     stay.cancel();
     slot.stay = undefined;
-    slot.isLent = false;
     slot.stayedMs = isLent ? 0 : slot.stayedMs + this.#timing.now() - stay.sinceMs;
     this.#countOf(slot).staying -= 1;
-    if (isLent) slot.credits.endLoan();
+    this.#endLoan(slot);
+  }
+
+  #endLoan(slot: Slot): void {
+    if (slot.isLent) slot.credits.endLoan();
+    slot.isLent = false;
   }
 
   #wait(slot: Slot, line: Line, waitMsMax: number): Promise<boolean> {

@@ -21,9 +21,13 @@ const CLOSING_MS_MAX = 400;
 /** Longest that a job stays away which was dropped again and again, in milliseconds. */
 const BACKOFF_MS_MAX = 600_000;
 
+/** Jobs that a source may hold beyond its `max`, because they rest in operators. */
+const LENDERS_MAX = 1_000;
+
 const DROPPED =
   'Nothing called settle, or an operator such as filter, debounceTime or switchMap dropped the job. Settle jobs before you drop them, ' +
   'as filterJobs does, or use holdJobs if a buffer, zip or code outside of operators keeps them for longer than a lease';
+const BUFFERED = 'An operator such as bufferCount keeps the job until further ones arrive. To limit that wait, use bufferTime or batchJobs';
 const CAUGHT = 'An operator caught the error of the job, and nothing called settle. Call settle(outcome.fail(message)) in catchError';
 const INTERRUPTED = 'Errors that belong to no job keep interrupting this one. Throw the error of a job in the operator that works on it';
 
@@ -33,6 +37,8 @@ export interface EmissionOwner {
   failed(failure: Failure): void;
   /** The job is about to be given back, because nobody has held it for a lease. */
   dropped(emission: Emission): void;
+  /** The job is idle in an operator that waits for further jobs. */
+  idle(emission: Emission): void;
   /** The program is settling the job. */
   settled(emission: Emission): void;
   escapedLimit(emission: Emission, safeConcurrency: number): void;
@@ -44,6 +50,8 @@ interface EmissionContext {
   readonly leaseMs: number;
   readonly jobs: OpenJobs;
   readonly owner: EmissionOwner;
+  /** Those whose credit another job may use. */
+  readonly lenders: Set<Emission>;
 }
 
 export class Emission implements Watch, Traveller {
@@ -58,6 +66,7 @@ export class Emission implements Watch, Traveller {
   #isWaiting = false;
   #isRead = false;
   #isWatched = false;
+  #isOverdue = false;
   #cancelDrop: Cancel | undefined;
 
   /** `resolve` passes the outcome to the worker. */
@@ -117,6 +126,22 @@ export class Emission implements Watch, Traveller {
     clockOf(this.#ctx)?.resume();
   }
 
+  get isLender(): boolean {
+    return this.#context.lenders.has(this);
+  }
+
+  /** Lets another job use its credit until it moves. */
+  lend(): void {
+    const { lenders } = this.#context;
+    if (this.#isOver || lenders.size >= LENDERS_MAX) return;
+    lenders.add(this);
+    pipelineRunOf(this.#ctx)?.setSlotLent(true);
+  }
+
+  move(): void {
+    if (this.#context.lenders.delete(this)) pipelineRunOf(this.#ctx)?.setSlotLent(false);
+  }
+
   advance(): void {
     if (this.#isOver || this.#signal.aborted) return;
     pipelineRunOf(this.#ctx)?.restartLifetime();
@@ -134,6 +159,8 @@ export class Emission implements Watch, Traveller {
     else if (failure) this.#context.owner.failed(failure);
     else if (isDiscarded) this.#context.owner.discarded(this);
     else this.#setTimer();
+    if (isHeld) this.move();
+    else if (this.trail.isIdle) this.#context.owner.idle(this);
   }
 
   /** Gives the job back for one lease, because errors keep interrupting it. */
@@ -158,16 +185,31 @@ export class Emission implements Watch, Traveller {
 
   #setTimer(): void {
     if (!this.#isWatched || this.#isOver || this.trail.isHeld || this.#signal.aborted) return;
-    const { timing, leaseMs, owner } = this.#context;
+    this.#cancelDrop ??= this.#context.timing.after(this.#context.leaseMs, () => this.#onOverdue());
+  }
+
+  /** Nobody has held the job for a lease. */
+  #onOverdue(): void {
+    const { leaseMs, owner } = this.#context;
     const { attempt } = this.#ctx;
-    this.#cancelDrop ??= timing.after(leaseMs, () => {
-      owner.dropped(this);
-      if (this.#isOver) return;
-      // Given back, a bad job would never run out of attempts.
-      if (this.trail.innerError) return this.#endUnsettled(outcomeOfError(this.trail.innerError.error), CAUGHT);
-      // A job returns to the head of its queue. Dropped again and again, it would block those behind it.
-      this.#drop(attempt > 1 ? exponentialBackoffMs({ firstMs: leaseMs, maxMs: BACKOFF_MS_MAX }, attempt - 1) : 0);
-    });
+    owner.dropped(this);
+    if (this.#isOver) return;
+    const { innerError, restsIn } = this.trail;
+    // Given back, a bad job would never run out of attempts. Nor would one that a filter rejects each time.
+    if (innerError) return this.#endUnsettled(outcomeOfError(innerError.error), CAUGHT);
+    if (restsIn === 'filter' && attempt > 1) return this.#endUnsettled(outcome.fail(DROPPED), DROPPED);
+    if (restsIn === 'buffer') return this.#keepBuffered();
+    // A job returns to the head of its queue. Dropped again and again, it would block those behind it.
+    this.#drop(attempt > 1 ? exponentialBackoffMs({ firstMs: leaseMs, maxMs: BACKOFF_MS_MAX }, attempt - 1) : 0);
+  }
+
+  /** Given back, the job would arrive again, and be in the buffer twice. */
+  #keepBuffered(): void {
+    if (!this.#isOverdue) this.#warn(BUFFERED);
+    this.#isOverdue = true;
+    this.lend();
+    this.#clearTimer();
+    this.#setTimer();
   }
 
   #clearTimer(): void {
@@ -180,8 +222,12 @@ export class Emission implements Watch, Traveller {
   }
 
   #endUnsettled(end: Outcome, problem: string): void {
-    this.#ctx.log.warn('job not settled by the pipeline', sdkFields({ code: 'worker-job-unsettled', problem }));
+    this.#warn(problem);
     this.end(end);
+  }
+
+  #warn(problem: string): void {
+    this.#ctx.log.warn('job not settled by the pipeline', sdkFields({ code: 'worker-job-unsettled', problem }));
   }
 
   readonly #onAbort = (): void => {

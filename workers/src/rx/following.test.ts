@@ -260,6 +260,52 @@ test.each<[string, Shape]>([
   expect(stories().filter(Boolean)).toEqual(['giveBack']);
 });
 
+test.each([
+  [4, MAX],
+  [JOBS, JOBS],
+])('bufferCount(%i) fills at once, with at most %i jobs in hand', async (count, heldMax) => {
+  const { gateway, jobs$, runs, work, stories } = setUp();
+  jobs$.pipe(rx.bufferCount(count), rx.concatMap(inTurn(work(() => 10)))).subscribe();
+  await advance(1_000);
+  expect([stories(), runs, gateway.heldMax]).toEqual([expected([]), numbers, heldMax]);
+});
+
+test.each([
+  ['as they are', rx.identity<rx.Observable<Leased>>],
+  ['as copies', rx.map((one: Leased) => ({ ...one }))],
+])('jobs that wait in bufferCount %s for many leases are worked on once', async (_, prepare) => {
+  const { gateway, jobs$, runs, work, stories } = setUp();
+  jobs$.pipe(prepare, rx.bufferCount(JOBS + 1), rx.concatMap(inTurn(work(() => 10)))).subscribe();
+  await advance(5 * LEASE_MS);
+  gateway.add('work', { variablesJson: JSON.stringify({ n: JOBS }) });
+  await advance(1_000);
+  expect([stories(), runs]).toEqual([expected([]), [...numbers, JOBS]]);
+});
+
+test.each<[string, Shape]>([
+  [
+    'work that tap has begun',
+    (work) =>
+      rx.pipe(
+        rx.tap((one) => void work(one)),
+        rx.ignoreElements(),
+      ),
+  ],
+  ['a buffer with a timer', (work) => rx.pipe(buffers, rx.concatMap(inTurn(work)))],
+])('max holds for %s', async (_, shape) => {
+  const { gateway, jobs$, work, stories } = setUp();
+  jobs$.pipe(shape(work(() => 1_000))).subscribe();
+  await advance(LEASE_MS);
+  expect([stories(), gateway.heldMax]).toEqual([expected([]), MAX]);
+});
+
+test('the jobs of a group that nobody subscribes to go back', async () => {
+  const { jobs$, work, stories } = setUp();
+  jobs$.pipe(byParity, rx.concatMap(rx.concatMap(work(() => 10)))).subscribe();
+  await advance(LEASE_MS + 1_000);
+  expect(stories().slice(0, 2)).toEqual(['complete', 'giveBack']);
+});
+
 test('exhaustMap drops what comes while it works', async () => {
   const { jobs$, work, stories } = setUp();
   jobs$.pipe(rx.exhaustMap(work(() => 1_000))).subscribe();

@@ -1,6 +1,6 @@
 /**
  * Jobs as Observables, for those who compose by themselves. The credits stay in front of the
- * source: never more than `max` jobs are requested.
+ * source: at most `max` jobs are requested, beside those that rest in a filter or buffer.
  */
 import type { Observable } from 'rxjs';
 import type { AnyInterceptor, HandlerContext } from '../interceptors/interceptor.ts';

@@ -10,8 +10,9 @@ import type { Trail } from './trail.ts';
  * A leased job on its way through operators. `V` are its variables, `C` is its context with what
  * interceptors add, and `O` are the variables that complete it.
  *
- * A job is kept while an operator such as `concatMap` works on it or has it in its queue. After one lease anywhere else, it counts
- * as dropped: it is logged as `worker-job-unsettled` and given back with all its retries. See also `holdJobs`.
+ * A job is kept while an operator such as `concatMap` works on it or has it in its queue, and in `bufferCount`. After one lease anywhere
+ * else, it counts as dropped: it is logged as `worker-job-unsettled` and given back. If a filter drops it again, it uses an attempt.
+ * See also `holdJobs`.
  */
 export interface LeasedJob<V = Variables, C extends object = JobContext, O = unknown> {
   readonly job: Job<V>;

@@ -24,7 +24,6 @@ export type JobHandler<V, C extends object, O> = Handler<V, [O][O extends unknow
 
 type AcceptedJobHandler<V, C extends object, O> = AcceptedHandler<V, [O][O extends unknown ? 0 : never] & object, C & JobContext>;
 
-const LIMIT_IGNORED = 'mergeJobs ignores its second argument. To limit the jobs that run at once, set max in the options of the source';
 const KEY_MISSING =
   'groupByKey got no key for a job, and runs all such jobs one at a time. Check the variable that its first function reads';
 
@@ -105,15 +104,12 @@ export function mergeJobs<V = Variables, C extends object = JobContext, O = unkn
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
   handler: AcceptedJobHandler<V, WithBranches<C>, O>,
-  ...ignored: readonly unknown[]
+  ...surplus: readonly unknown[]
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   // Plain JavaScript may pass a limit, as to `mergeMap`. `handlers.map(mergeJobs)` passes two more arguments.
-  let mustWarn = ignored.length === 1 && ignored[0] !== undefined;
-  return lifted<V, C, O>((leased) => {
-    if (mustWarn) leased.ctx.log.warn(LIMIT_IGNORED, sdkFields({ code: 'worker-limit-ignored' }));
-    mustWarn = false;
-    return work(leased, handler);
-  });
+  if (surplus.length === 1 && surplus[0] !== undefined)
+    throw new TypeError('Expected only a handler in mergeJobs. To limit the jobs that run at once, set max in the options of the source');
+  return lifted<V, C, O>((leased) => work(leased, handler));
 }
 
 /**

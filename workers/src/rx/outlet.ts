@@ -11,7 +11,8 @@ const INTERRUPTIONS_MAX = 10;
 export class Outlet implements EmissionOwner {
   readonly #timing: Timing;
   readonly #graceMs: number;
-  /** The unsettled jobs in the order of their arrival. Each holds a credit. */
+  readonly #jobsMax: number;
+  /** The unsettled jobs in the order of their arrival. Each holds a credit, or has lent it. */
   readonly #all = new Set<Emission>();
   /** Those that are to be emitted. */
   readonly #due = new Set<Emission>();
@@ -26,9 +27,10 @@ export class Outlet implements EmissionOwner {
   #subscriber: Subscriber<object> | undefined;
   #isFlushDue = false;
 
-  constructor(timing: Timing, graceMs: number) {
+  constructor(timing: Timing, graceMs: number, jobsMax: number) {
     this.#timing = timing;
     this.#graceMs = graceMs;
+    this.#jobsMax = jobsMax;
   }
 
   get isClosed(): boolean {
@@ -81,6 +83,14 @@ export class Outlet implements EmissionOwner {
   dropped(emission: Emission): void {
     // An operator such as `bufferCount` lets no job through alone.
     if (emission === this.#onTrial) this.#failSuspects();
+  }
+
+  idle(emission: Emission): void {
+    if (emission.trail.restsIn === 'filter') return emission.lend();
+    // The jobs of a buffer will be worked on, so they exceed `max` only if the buffer cannot fill otherwise.
+    if (this.#all.size < this.#jobsMax) return;
+    const holders = [...this.#all].filter(({ isLender }) => !isLender);
+    if (holders.length >= this.#jobsMax && holders.every(({ trail }) => trail.isIdle)) for (const holder of holders) holder.lend();
   }
 
   settled(emission: Emission): void {

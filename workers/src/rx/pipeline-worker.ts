@@ -42,8 +42,10 @@ export class PipelineWorker {
     this.#deadlineMs = durationMs(plan.worker.drainDeadline ?? workerDefaults.drainDeadline);
     this.#onDrain = onDrain;
     this.#jobs = new OpenJobs(timing);
-    this.#outlet = new Outlet(timing, this.#deadlineMs);
-    const context = { timing, leaseMs: durationMs(plan.task.lease ?? workerDefaults.lease), jobs: this.#jobs, owner: this.#outlet };
+    const jobsMax = Math.floor((plan.worker.max ?? workerDefaults.max) / (plan.task.weight ?? 1));
+    this.#outlet = new Outlet(timing, this.#deadlineMs, jobsMax);
+    const leaseMs = durationMs(plan.task.lease ?? workerDefaults.lease);
+    const context = { timing, leaseMs, jobs: this.#jobs, owner: this.#outlet, lenders: new Set<Emission>() };
     const handler: Handler<unknown> = (job, ctx) =>
       peekSignal(ctx).aborted
         ? outcome.giveBack()

@@ -6,7 +6,7 @@
  * flattens adds a further, inner subscriber to that destination for each value, in the order of the values.
  */
 import { isObservable, Observable, type Operator, type Subscriber, type TeardownLogic } from 'rxjs';
-import type { Place, Trail } from './trail.ts';
+import type { PassiveKind, Place, Trail } from './trail.ts';
 
 type AnySubscriber = Subscriber<unknown>;
 
@@ -73,6 +73,11 @@ function isGroup(value: unknown): boolean {
   return isObservable(value) && 'key' in value;
 }
 
+/** The private members of a subscriber in RxJS 7. An operator that handles the end of its source replaces `_complete`. */
+function internalsOf(subscriber: object): { readonly _complete?: unknown; readonly _finalizers?: readonly unknown[] | null } {
+  return subscriber;
+}
+
 /** One subscriber of a pipeline. */
 class Stage implements Place {
   readonly resting = new Map<Trail, unknown>();
@@ -92,6 +97,8 @@ class Stage implements Place {
   #hasEnded = false;
   #isClosed = false;
   #isOutlived = false;
+  #getsObservables = false;
+  #hasTimerOrInput = false;
 
   constructor(subscriber: AnySubscriber, work?: readonly Trail[]) {
     const destination = destinationOf(subscriber);
@@ -118,7 +125,15 @@ class Stage implements Place {
     };
   }
 
+  get passiveKind(): PassiveKind | undefined {
+    // `groupBy` and `window` lose the values of a group that nobody has subscribed to.
+    if (!this.#next || this.#work || this.#hasTimerOrInput || this.#next.#getsObservables) return undefined;
+    const own = internalsOf(this.#subscriber);
+    return own['_complete'] === internalsOf(Object.getPrototypeOf(own) as object)['_complete'] ? 'filter' : 'buffer';
+  }
+
   #onNext(value: unknown, pass: (value: unknown) => void): void {
+    this.#getsObservables ||= isObservable(value);
     const outer = delivery;
     const trails = this.#take(value);
     const own: Delivery = { stage: this, value, trails, isTaken: false };
@@ -135,9 +150,18 @@ class Stage implements Place {
     } finally {
       delivery = outer;
     }
-    if (!own.isTaken && next && next.#inners > 0) next.#enqueue(own);
+    if (!own.isTaken && next) this.#keep(own, next);
     // No inner subscriber keeps a value. This is one more input, as of `zip`, which was subscribed after the first had emitted.
     if (!own.isTaken && trails.length > 0 && this.#work?.length === 0 && this.#next) this.#next.#previous = this;
+  }
+
+  /** The operator has queued, kept or dropped a value. */
+  #keep(kept: Delivery, next: Stage): void {
+    // An operator adds its timers and its other inputs to its destination.
+    const added = internalsOf(next.#subscriber)['_finalizers'];
+    this.#hasTimerOrInput ||= !added?.every((one) => one === this.#subscriber || typeof one === 'function');
+    if (next.#inners > 0) next.#enqueue(kept);
+    else for (const trail of kept.trails) trail.rest();
   }
 
   /** Takes the jobs that a value stands for from the operator that sends it. */

@@ -60,22 +60,19 @@ const throwsAtZero = map((leased: LeasedJob<{ n: number }>) => {
   return leased;
 });
 
-test('filter: dropped jobs are reported and given back after one lease, and do not block those behind them', async () => {
-  const { jobs$, kinds, commandsOf, reported } = setUp([0, 0, 1]);
+test('filter: dropped jobs hold up no others, are given back once, and then use their attempts', async () => {
+  const { jobs$, kinds, commandsOf, reported } = setUp([0, 0, 0, 1], { retry: { backoff: 100 }, logFailures: false });
   jobs$
     .pipe(
       filter(({ job }) => job.variables.n > 0),
       complete,
     )
     .subscribe();
-  await timing.advance(LEASE_MS - 100);
-  expect([kinds(), reported]).toEqual([[undefined, undefined, undefined], []]);
-  await timing.advance(200);
-  expect(kinds().slice(0, 2)).toEqual(['giveBack', 'giveBack']);
-  expect(reported).toEqual(['worker-job-unsettled', 'worker-job-unsettled']);
-  await timing.advance(2 * LEASE_MS);
-  expect(kinds()[2]).toBe('complete');
-  expect(commandsOf(0)[1]).toMatchObject({ kind: 'fail', retries: 3, backoffMs: 2 * LEASE_MS });
+  await timing.advance(500);
+  expect([kinds(), reported]).toEqual([[undefined, undefined, undefined, 'complete'], []]);
+  await timing.advance(6 * LEASE_MS);
+  const failures = [2, 1, 0].map((retries) => ({ kind: 'fail', retries, message: expect.stringContaining('filterJobs') }));
+  expect(commandsOf(0)).toMatchObject([{ kind: 'giveBack' }, ...failures]);
   expect(new Set(reported)).toEqual(new Set(['worker-job-unsettled']));
 });
 

@@ -6,19 +6,30 @@ export interface Failure {
   readonly trails: readonly Trail[];
 }
 
+/**
+ * An operator that only a further value or the end of its source can move, because it has no timer and no other input. A `buffer` emits
+ * at the end, as `bufferCount` does. A `filter` does not.
+ */
+export type PassiveKind = 'filter' | 'buffer';
+
 /** An operator that can keep or drop a value. */
 export interface Place {
   /** The jobs that it has not passed on, with the values that stand for them. */
   readonly resting: Map<Trail, unknown>;
   /** Own code gets the values, so what becomes of them cannot be seen. */
   readonly isEnd: boolean;
+  readonly passiveKind: PassiveKind | undefined;
 }
 
 export interface Traveller {
   /** Whether the time-out stands still. */
   readonly isWaiting: boolean;
+  /** Code has taken up the job since it last waited. */
+  readonly isRead: boolean;
   wait(): void;
   begin(): void;
+  /** The job leaves an operator. */
+  move(): void;
   /** The queue in which the job waits has moved. */
   advance(): void;
   /** An error has ended the subscription, but a promise goes on with the job, and no longer counts toward its operator's limit. */
@@ -37,6 +48,7 @@ export class Trail {
   #hasEnded = false;
   #failure: Failure | undefined;
   #isDiscarded = false;
+  #wasReadOnArrival = false;
 
   constructor(job: Traveller) {
     this.job = job;
@@ -49,6 +61,18 @@ export class Trail {
 
   get isInOwnCode(): boolean {
     return [...this.#places].some(({ isEnd }) => isEnd);
+  }
+
+  /** Undefined unless only passive operators have the job. */
+  get restsIn(): PassiveKind | undefined {
+    if (this.isHeld) return undefined;
+    const kinds = [...this.#places].map(({ passiveKind }) => passiveKind);
+    return kinds.includes(undefined) ? undefined : kinds.includes('buffer') ? 'buffer' : kinds[0];
+  }
+
+  /** The job rests, and no earlier operator such as `tap` can have begun to work on it. */
+  get isIdle(): boolean {
+    return !this.#wasReadOnArrival && this.restsIn !== undefined;
   }
 
   /** Every operator that had the job was unsubscribed. */
@@ -66,6 +90,7 @@ export class Trail {
 
   arrive(place: Place, value: unknown): void {
     if (this.#hasEnded) return;
+    this.#wasReadOnArrival = this.job.isRead;
     this.#places.add(place);
     place.resting.set(this, value);
   }
@@ -73,6 +98,12 @@ export class Trail {
   leave(place: Place): void {
     this.#places.delete(place);
     place.resting.delete(this);
+    this.job.move();
+  }
+
+  /** An operator has neither passed the job on, nor begun to work on it. */
+  rest(): void {
+    this.#changed();
   }
 
   hold(): void {

@@ -147,6 +147,10 @@ export class HandlerRun {
     this.#scope.restartLifetime?.();
   }
 
+  setSlotLent(isLent: boolean): void {
+    this.#scope.setSlotLent?.(isLent);
+  }
+
   /** Returns whether a checkpoint is to be saved. */
   admitCheckpoint(): boolean {
     return !this.isRunning || (this.#steps?.admitCheckpoint() ?? true);
