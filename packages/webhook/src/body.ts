@@ -53,29 +53,15 @@ export function parseBody(bytes: Uint8Array, headers: Headers): unknown {
   }
 }
 
-/** A repeated `name[]` becomes a list. Any other field keeps its last value, which a checkbox behind a hidden field relies on. */
+/** A repeated field becomes a list. */
 function fieldsOf(form: string): Fields {
   const fields = new Map<string, string | string[]>();
   for (const [name, value] of new URLSearchParams(form)) {
     const earlier = fields.get(name);
     if (Array.isArray(earlier)) earlier.push(value);
-    else if (earlier !== undefined && name.endsWith('[]')) fields.set(name, [earlier, value]);
-    else {
-      if (earlier !== undefined) warnOfRepeat(name);
-      fields.set(name, value);
-    }
+    else fields.set(name, earlier === undefined ? value : [earlier, value]);
   }
   return Object.fromEntries(fields);
-}
-
-let hasWarned = false;
-
-function warnOfRepeat(name: string): void {
-  if (hasWarned) return;
-  hasWarned = true;
-  process.emitWarning(
-    `A form repeats the field ${JSON.stringify(name)}, and only its last value is kept. A name that ends in [] gives a list.`,
-  );
 }
 
 /** GitHub by default, and Slack for interactions, send a JSON object as the only field `payload`. */

@@ -5,7 +5,7 @@ import { createHmac } from 'node:crypto';
 import { createClient, defineJob } from '@millrace/client';
 import { github, hmac, slack, type WebhookOptions, webhook } from '@millrace/webhook';
 import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { straightProcess } from '../../bench/load/straight-process.ts';
 import { freePort } from '../exporters/target.ts';
 
@@ -146,11 +146,9 @@ test('GitHub may send a large push, Slack gets an empty 200, and a form keeps re
     expect([response.status, await response.text()]).toEqual([200, '']);
   }
 
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const forms: unknown[] = [];
   await post({ message: (form) => void forms.push(form) }, 'a[]=1&b=0&b=1&b=2&a[]=3&a[]=4', {
     'content-type': 'application/x-www-form-urlencoded',
   });
-  expect(forms).toEqual([{ 'a[]': ['1', '3', '4'], b: '2' }]);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('repeats the field "b"')]]);
+  expect(forms).toEqual([{ 'a[]': ['1', '3', '4'], b: ['0', '1', '2'] }]);
 });

@@ -1,4 +1,4 @@
-/** Replaces the errors and invalid dates in variables by what JSON can hold. */
+/** Replaces the errors in variables by what JSON can hold. */
 import { parseJson, stringifyJson } from './json.ts';
 import { pathOfMember, problemOfInstance, tagOf } from './lost-values.ts';
 
@@ -17,10 +17,10 @@ interface Place {
   readonly parents: readonly object[];
   /** Set inside an error, and shared by all that is in it. */
   readonly outerError?: { readonly depth: number; innerErrors: number };
-  readonly onReplaced: (path: string, standIn: string) => void;
+  readonly onReplaced: (path: string) => void;
 }
 
-/** A copy with plain objects for errors, and null for invalid dates. Outside of errors, other lost values stay and a cycle throws. */
+/** A copy with plain objects for errors. Outside of errors, other lost values stay and a cycle throws. */
 export function withStandIns(variables: object, onReplaced: Place['onReplaced']): unknown {
   return copyOf(variables, { key: '', path: '', parents: [], onReplaced });
 }
@@ -37,7 +37,7 @@ function copyOf(given: unknown, place: Place): unknown {
   if (isCycle) throw new TypeError(`'${place.path.replace(/^\./, '')}' is a circular reference: leave it out, or use an id`);
   if (place.path !== '' && isError(given)) return copyOfError(given, place);
   const value = jsonOf(given, place.key);
-  if (value === null && tagOf(given) === 'Date') place.onReplaced(place.path, 'an invalid Date, which is sent as null');
+  if (value === null && tagOf(given) === 'Date' && !place.outerError) return given;
   if (value !== given && isObject(value) && place.path !== '' && isError(value)) return copyOfError(value, place);
   return copyOfContent(value, { ...place, parents: [...place.parents, given] });
 }
@@ -60,7 +60,7 @@ function copyOfError(error: Members, place: Place): unknown {
   const isRequest = writesRequest(error);
   const written = jsonOf(error, place.key);
   if (!isObject(written) || Array.isArray(written)) return copyOfContent(written, inside);
-  if (written === error || isRequest) place.onReplaced(place.path, 'an Error, which is sent as its name, message, causes and data members');
+  if (written === error || isRequest) place.onReplaced(place.path);
   const source = isRequest ? { ...written, config: targetOf(written['config'] as Members) } : written;
   const keys = new Set([...Object.keys(source), ...(written === error ? ['name', 'message', 'cause', 'errors'] : [])]);
   return Object.fromEntries([...keys].map((key) => [key, dataOf(source, { ...inside, key, path: place.path + pathOfMember(key) })]));

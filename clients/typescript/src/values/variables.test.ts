@@ -72,19 +72,16 @@ test.each([Number.NaN, Number.POSITIVE_INFINITY, Object(Number.NEGATIVE_INFINITY
   },
 );
 
-test('commands send errors with their message and invalid dates as null, and warn once of each', async () => {
+test('commands send errors with their message and warn once, but refuse an invalid date', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const busy = Object.assign(new Error('busy'), { status: 429, headers: new Headers() });
   expect(encodeVariablesLeniently({ id: 2n ** 60n, mails: await Promise.allSettled([Promise.reject(busy)]) })).toBe(
     '{"id":1152921504606846976,"mails":[{"status":"rejected","reason":{"status":429,"headers":{},"name":"Error","message":"busy"}}]}',
   );
-  for (const at of [new Date('soon'), new Date(Number.NaN)])
-    expect(encodeVariablesLeniently({ order: new Order(at) })).toBe('{"order":{"content":null}}');
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    expect.stringContaining("'mails[0].reason' is an Error"),
-    expect.stringContaining("'order.content' is an invalid Date"),
-  ]);
+  expect(encodeVariablesLeniently({ late: Object.assign(new Error('late'), { at: new Date('soon') }) })).toContain('"at":null');
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining("'mails[0].reason' is an Error")]);
+  expect(() => encodeVariablesLeniently({ order: new Order(new Date('soon')) })).toThrow("'order.content' is an invalid Date");
   expect(() => encodeVariablesLeniently({ busy, tags: new Set() })).toThrow("'tags' is a Set");
   expect(() => encodeVariablesLeniently(busy)).toThrow('they are an Error');
 });

@@ -22,7 +22,7 @@ export function encodeVariables(variables: object | undefined): string {
 
 /**
  * Writes variables as the commands of a client do: like {@link encodeVariables}, but an `Error` becomes its name, message,
- * causes and data members, and an invalid `Date` null. The first of each causes the process warning millrace-value-replaced.
+ * causes and data members. The first causes the process warning millrace-value-replaced.
  */
 export function encodeVariablesLeniently(variables: object | undefined): string {
   return encode(variables, true);
@@ -93,9 +93,9 @@ function lenientTextOf(variables: object): string | undefined {
     return exactTextOf(variables, writesRequest);
   } catch (error) {
     if (writesRequest(variables)) throw error;
-    const firstPaths = new Map<string, string>();
-    const text = exactTextOf(withStandIns(variables, (path, standIn) => firstPaths.set(standIn, firstPaths.get(standIn) ?? path)));
-    for (const [standIn, path] of firstPaths) warnOnce(path, standIn);
+    let firstPath: string | undefined;
+    const text = exactTextOf(withStandIns(variables, (path) => void (firstPath ??= path)));
+    if (firstPath !== undefined) warnOnce(firstPath);
     return text;
   }
 }
@@ -104,11 +104,12 @@ function subjectOf(path: string): string {
   return path === '' ? 'they are' : `'${path.replace(/^\./, '')}' is`;
 }
 
-const warnedStandIns = new Set<string>();
+let hasWarned = false;
 
-function warnOnce(path: string, standIn: string): void {
-  if (warnedStandIns.has(standIn)) return;
-  warnedStandIns.add(standIn);
+function warnOnce(path: string): void {
+  if (hasWarned) return;
+  hasWarned = true;
+  const standIn = 'an Error, which is sent as its name, message, causes and data members';
   const message = `The variable ${subjectOf(path)} ${standIn}. Convert it yourself to choose what is stored`;
   process.emitWarning(message, { code: 'millrace-value-replaced' });
 }
