@@ -22,6 +22,7 @@ import (
 	"strings"
 	"sync"
 
+	"millrace.dev/clients/go/internal/rowseal"
 	"millrace.dev/clients/go/internal/variables"
 )
 
@@ -86,6 +87,7 @@ type Codec struct {
 }
 
 // New makes a codec. It fails for options that cannot be used, and does not ask the stores.
+// The outboxes of this process seal their rows with it.
 func New(options Options) (*Codec, error) {
 	c := &Codec{inlineBytesMax: math.MaxInt, warned: &sync.Map{}}
 	if offload := options.Offload; offload != nil {
@@ -108,6 +110,8 @@ func New(options Options) (*Codec, error) {
 			}
 		}
 		c.encrypt = Encrypt{Keys: encrypt.Keys, Variables: slices.Clone(encrypt.Variables), Subject: encrypt.Subject}
+		// The relay offloads large values, because a sweep does not see the references of a row.
+		rowseal.Offer(&Codec{inlineBytesMax: math.MaxInt, encrypt: c.encrypt, warned: c.warned}, encrypt.Variables)
 	}
 	return c, nil
 }

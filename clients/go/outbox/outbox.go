@@ -7,14 +7,15 @@
 //	...
 //	err = tx.Commit()
 //
-// The table, and the relay in TypeScript or Python that sends its rows, are described in docs/guide/outbox.md. The codec and the
-// default tenant are those of the relay's client.
+// The table, and the relay in TypeScript or Python that sends its rows, are described in docs/guide/outbox.md. The default tenant
+// is that of the relay's client. If this process has created a codec, the variables that it names are sealed in the row.
 package outbox
 
 import (
 	"cmp"
 	"context"
 	"database/sql"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"strings"
@@ -22,6 +23,7 @@ import (
 
 	"millrace.dev/clients/go/internal/format"
 	"millrace.dev/clients/go/internal/millis"
+	"millrace.dev/clients/go/internal/rowseal"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 )
@@ -30,7 +32,7 @@ import (
 var tableForm = regexp.MustCompile(`^([a-z_][a-z\d_]{0,62}\.)?[a-z_][a-z\d_]{0,58}$`)
 
 // An Outbox belongs to one transaction. Each command inserts a row, and returns its id. It fails with millrace.InvalidArgument
-// before any statement, or with the error of the database.
+// before any statement, or with the error of the codec or the database.
 type Outbox struct {
 	exec    func(ctx context.Context, statement string, values ...any) error
 	table   string
@@ -112,7 +114,8 @@ func (o Outbox) PublishMessage(ctx context.Context, request millrace.PublishMess
 func (o Outbox) insert(ctx context.Context, kind, name string, values any, options rowOptions) (string, error) {
 	text, valuesErr := variables.Encode(variables.InStandardForm(values))
 	optionsText, optionsErr := variables.Encode(options)
-	switch err := cmp.Or(format.CheckEdition(o.edition), valuesErr, optionsErr); {
+	codec, codecErr := rowseal.CodecFor(text)
+	switch err := cmp.Or(format.CheckEdition(o.edition), valuesErr, optionsErr, codecErr); {
 	case err != nil:
 		return "", invalid("%v", err)
 	case !tableForm.MatchString(o.table):
@@ -127,6 +130,11 @@ func (o Outbox) insert(ctx context.Context, kind, name string, values any, optio
 		return "", invalid("expected the id to be kept for at least %s, to detect a repeat, but got %d ms", keepMin, *options.KeepMs)
 	case strings.Contains(text, variables.EnvelopeMember) && strings.Contains(text, `"sha256":`):
 		return "", invalid("expected no stored value in a row, where millrace sweep would not see it. Encode with a codec that only seals")
+	}
+	if codec != nil {
+		if text, codecErr = codec.Open().Encode(ctx, json.RawMessage(text)); codecErr != nil {
+			return "", fmt.Errorf("the %s %q was not written to the outbox: %w", kind, name, codecErr)
+		}
 	}
 	statement := insertSQL(`"` + strings.Replace(o.table, ".", `"."`, 1) + `"`)
 	id := uuid.NewV4().String()

@@ -2,6 +2,7 @@ package outbox_test
 
 import (
 	"context"
+	"crypto/rand"
 	"database/sql"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"millrace.dev/clients/go/codec"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/outbox"
 )
@@ -43,6 +45,47 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 	}
 	if _, err := box.Enqueue(t.Context(), good); !errors.Is(err, sql.ErrTxDone) {
 		t.Errorf("expected the error of the database, but got %v", err)
+	}
+}
+
+// recordingTx keeps the variables of the last row.
+type recordingTx struct {
+	outbox.SQLTx
+
+	variables string
+}
+
+func (tx *recordingTx) ExecContext(_ context.Context, _ string, values ...any) (sql.Result, error) {
+	tx.variables, _ = values[3].(string)
+	return nil, nil
+}
+
+func TestARowHoldsNoValueThatACodecOfTheProcessSeals(t *testing.T) {
+	name, large := "iban"+rand.Text(), strings.Repeat("x", 500)
+	options := codec.Options{
+		Offload: &codec.Offload{Store: codec.FolderStore{Path: t.TempDir()}, Above: 400},
+		Encrypt: &codec.Encrypt{Keys: codec.FolderKeys{Path: t.TempDir()}, Variables: []string{name}, Subject: "customerId"},
+	}
+	values, newErr := codec.New(options)
+	tx := &recordingTx{}
+	request := millrace.EnqueueRequest{Type: "pay", Variables: map[string]any{
+		"customerId": 7, "payees": []any{map[string]string{name: "DE0212030000"}}, "scan": large,
+	}}
+	_, enqueueErr := outbox.SQL(tx).Enqueue(t.Context(), request)
+	var opened struct{ Payees []map[string]string }
+	if err := errors.Join(newErr, enqueueErr, values.Decode(t.Context(), tx.variables, &opened)); err != nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(tx.variables, "DE0212030000") || !strings.Contains(tx.variables, large) || opened.Payees[0][name] != "DE0212030000" {
+		t.Errorf("got the row %s, which opens as %v", tx.variables, opened)
+	}
+
+	encoded := millrace.EnqueueRequest{Type: "pay", Variables: json.RawMessage(tx.variables)}
+	_, newErr = codec.New(options)
+	_, ofPlain := outbox.SQL(tx).Enqueue(t.Context(), request)
+	_, ofEncoded := outbox.SQL(tx).Enqueue(t.Context(), encoded)
+	if newErr != nil || !errors.Is(ofPlain, millrace.InvalidArgument) || ofEncoded != nil {
+		t.Errorf("with two codecs, got %v, %v and %v", newErr, ofPlain, ofEncoded)
 	}
 }
 

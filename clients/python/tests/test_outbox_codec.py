@@ -1,15 +1,17 @@
 """What the relay makes of a row that the codec cannot write."""
 
 import json
+from types import SimpleNamespace
 lazy from pathlib import Path
 
-lazy import pytest
+import pytest
 
 from millrace._outbox.deliver import _failure_of
 from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import Row
-from millrace.codec import Codec, CodecError, FolderStore, Offload
-from millrace.outbox import Outbox
+from millrace.codec import Codec, CodecError, Encrypt, FolderKeys, FolderStore, Offload
+from millrace.errors import MillraceError
+from millrace.outbox import Outbox, async_outbox, outbox
 
 
 def test_the_tries_end_for_an_erased_subject_and_not_for_a_missing_store() -> None:
@@ -44,6 +46,37 @@ async def test_binary_values_arrive_as_bytes_and_are_stored_once(
         assert codec.decode(json.loads(sent)) == {"scan": scan}
     assert ("--keep" in caplog.text, count_files(tmp_path)) == (True, 1)
     assert has_mark(tmp_path)
+
+
+async def test_a_row_holds_no_value_that_a_codec_of_the_process_seals(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    rows = list[str]()
+
+    async def run_async(_connection: object, _sql: str, values: list[str]) -> None:
+        rows.append(values[3])
+
+    monkeypatch.setattr("millrace.outbox.run", lambda _c, _sql, values: rows.append(values[3]))
+    monkeypatch.setattr("millrace.outbox.run_async", run_async)
+    monkeypatch.setattr("millrace.outbox.is_async", lambda connection: connection.cursor)
+    box = outbox(SimpleNamespace(cursor=False), require_transaction=False)
+    later = async_outbox(SimpleNamespace(cursor=True), require_transaction=False)
+    (keys := tmp_path / "keys").mkdir()
+    # Other tests of this process have codecs for `iban`.
+    encrypt = Encrypt(FolderKeys(keys), ["rowSecret"], "customerId")
+    codec = Codec(offload=Offload(FolderStore(tmp_path), above=400), encrypt=encrypt)
+    given = {"customerId": 7, "payees": [{"ROWSECRET": "DE0212030000"}], "scan": "x" * 500}
+    box.enqueue("pay", given)
+    await later.create_instance("pay", given)
+    assert (["DE0212030000" in row for row in rows], count_files(tmp_path)) == ([False, False], 0)
+    sent = await encoded_variables(Row("a", "job", "pay", rows[1], "{}", 1, 0, None), codec)
+    assert (codec.decode(json.loads(sent)), count_files(tmp_path)) == (given, 1)
+
+    Codec(encrypt=encrypt)
+    with pytest.raises(MillraceError, match="'ROWSECRET', but there are several"):
+        box.enqueue("pay", given)
+    box.enqueue("pay", codec.encode({"customerId": 7, "rowSecret": "DE0212030000"}))
+    assert len(rows) == 3
 
 
 def has_mark(folder: Path) -> bool:

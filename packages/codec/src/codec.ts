@@ -2,6 +2,7 @@
 import type { VariableCodec, Variables } from '@millrace/client';
 import { wrapCommands } from './client-commands.ts';
 import { INHERITED } from './envelope.ts';
+import { offerRowSealer } from './row-sealers.ts';
 import { Session } from './session.ts';
 import { type CodecOptions, settingsOf } from './settings.ts';
 import { StoreMarks } from './store-marks.ts';
@@ -23,6 +24,7 @@ export interface CodecWithTexts extends Codec {
 
 /**
  * Creates a codec. Throws for options that cannot be used; the stores are not asked before the first value.
+ * The outboxes of this process seal their rows with it.
  *
  * @example
  * const codec = createCodec({
@@ -34,6 +36,7 @@ export interface CodecWithTexts extends Codec {
 export function createCodec(options: CodecOptions = {}): CodecWithTexts {
   const settings = settingsOf(options);
   const marks = new StoreMarks(settings);
+  offerRowSealer(settings);
   const open = (): Session => new Session(marks.settingsFor(), []);
   return {
     wrapClient: (client) => wrapCommands(client, (tenantId) => new Session(marks.settingsFor(tenantId, client), [])),

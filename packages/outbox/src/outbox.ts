@@ -14,6 +14,7 @@ import {
 import { insertSql } from './gen/sql.ts';
 import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, checkLengths, type RowOptions } from './row-options.ts';
+import { sealed } from './sealed-values.ts';
 import { markStoredValues } from './stored-values.ts';
 import { invalid, type TableOptions, tableOf } from './table.ts';
 import { checkIsNoPool, insertInTransaction } from './transaction.ts';
@@ -75,7 +76,10 @@ export interface OutboxMessage {
   readonly tenantId?: string | undefined;
 }
 
-/** Each method inserts a row, and resolves with its id. It rejects with MillraceError INVALID_ARGUMENT, or an error of the database. */
+/**
+ * Each method inserts a row, and resolves with its id. If this process has created a codec, the variables that it names are sealed.
+ * It rejects with MillraceError INVALID_ARGUMENT, a `CodecError`, or an error of the database.
+ */
 export interface Outbox {
   enqueue<Given = object>(
     job: string | JobDefinition<unknown, unknown, Given>,
@@ -120,7 +124,9 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
     // It is awaited later, so that the row is written before a COMMIT that follows.
     const marked = markStoredValues(variables);
     const id = randomUUID();
-    const values = [id, kind, name, variables || '{}', JSON.stringify(checkedOptions(kind, options))];
+    const optionsText = JSON.stringify(checkedOptions(kind, options));
+    const sealing = sealed(variables);
+    const values = [id, kind, name, sealing ? await sealing : variables || '{}', optionsText];
     await (requireTransaction ? insertInTransaction(database, sql, values) : database.query(sql, values));
     await marked;
     return id;

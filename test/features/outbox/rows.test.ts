@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { createCodec } from '@millrace/codec';
 import { outbox } from '@millrace/outbox';
 import { expect, test } from 'vitest';
-import { temporaryCodec } from '../../../packages/codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../../packages/codec/src/stores.suite.ts';
 import { deliver } from '../../../packages/outbox/src/deliver.ts';
 
 test.each([{ attempts: 0 }, { priority: 2 ** 31 }, { backoff: { from: 2_000, to: 1_000 } }])(
@@ -65,4 +65,29 @@ test.each([
     given,
     [...marks, ...Array(objects).fill(expect.any(String))],
   ]);
+});
+
+test('a row holds no value that a codec of the process seals, and the relay offloads its large ones', async () => {
+  const { keys, store, objectFolder } = temporaryCodec();
+  // Other tests of this process have codecs for `iban`.
+  const options = { offload: { store, above: 400 }, encrypt: { keys, variables: ['rowSecret'], subject: 'customerId' } };
+  const codec = createCodec(options);
+  const given = { customerId: 7, id: 2n ** 60n, payees: [{ ROWSECRET: IBAN }], scan: 'x'.repeat(500) };
+  const [rows, sent] = [[] as string[], [] as object[]];
+  const box = outbox({ query: async (_sql, values) => ({ rows: [rows.push(String(values[3]))] }) }, { requireTransaction: false });
+  await box.enqueue('pay', given);
+  await box.createInstance({ processId: 'pay', variables: given });
+  await box.publishMessage({ name: 'pay', variables: given });
+  expect([rows.map((text) => text.includes(IBAN)), readdirSync(objectFolder)]).toEqual([[false, false, false], []]);
+
+  const enqueue = async (_job: string, variables: object) => sent.push(await codec.encode(variables));
+  const row = { id: 'a', kind: 'job', name: 'pay', variables: rows[0] ?? '', options: '{}', age_ms: 0, unsure_ms: null, tries: 1 };
+  expect(await deliver({ codec, enqueue } as never, row, Date.now() + 60_000)).toBeUndefined();
+  expect([await codec.decode(sent[0] ?? {}), readdirSync(objectFolder).length]).toEqual([given, 1]);
+
+  await expect(box.enqueue('pay', { rowSecret: IBAN })).rejects.toThrow("Add the variable 'customerId'");
+  createCodec(options);
+  await expect(box.enqueue('pay', given)).rejects.toThrow("seals 'ROWSECRET', but there are several");
+  await box.enqueue('pay', await codec.encode({ customerId: 7, rowSecret: IBAN }));
+  expect(rows).toHaveLength(4);
 });

@@ -23,6 +23,7 @@ from millrace._json import dump_variables
 from millrace._names import names
 from millrace._outbox.deliver import Failure, deliver
 from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
+from millrace._outbox.sealed_values import codec_for, sealed
 from millrace._outbox.sql import claim_sql, insert_sql, settle_sql, unmark_sql
 from millrace._outbox.stored_values import mark_stored_values
 from millrace._outbox.table import (
@@ -36,6 +37,7 @@ from millrace._outbox.table import (
 )
 from millrace._outbox.transaction import TRANSACTION_ID, check_transaction
 from millrace._standard_form import in_standard_form
+from millrace._sync.driver import off_loop
 from millrace._time import as_delay, backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, JobOptions, OnExhausted, definition_of, options_of
@@ -47,6 +49,8 @@ lazy from millrace.jobs import JobDefinition
 __all__ = ["Outbox", "async_outbox", "outbox", "outbox_schema", "relay_outbox"]
 
 
+_VARIABLES = 3
+"""Their place among the values of a new row."""
 _BATCH_SIZE_MAX = 1_000
 _LEASE_MS_MIN = 1_000
 _LEASE_MS_MAX = 60_000
@@ -58,7 +62,8 @@ _log = logging.getLogger("millrace.outbox")
 class Outbox[R]:
     """Commands that take effect if a transaction commits. `outbox` and `async_outbox` make it.
 
-    Each inserts a row and gives its id. It raises INVALID_ARGUMENT, or an error of the driver.
+    Each inserts a row and gives its id. If this process has created a codec, the variables that it
+    names are sealed. It raises INVALID_ARGUMENT, a `CodecError`, or an error of the driver.
     Without a `tenant_id`, the tenant is that of the relay's client.
     """
 
@@ -197,6 +202,7 @@ def outbox(
     sql = insert_sql(quoted(table))
 
     def insert(values: list[str]) -> str:
+        values[_VARIABLES] = sealed(values[_VARIABLES], codec_for(values[_VARIABLES]))
         if require_transaction is not False:
             first = run(connection, TRANSACTION_ID, [])
             check_transaction(first, run(connection, TRANSACTION_ID, []))
@@ -224,6 +230,8 @@ def async_outbox(
     sql = insert_sql(quoted(table))
 
     async def insert(values: list[str]) -> str:
+        if codec := codec_for(values[_VARIABLES]):
+            values[_VARIABLES] = await off_loop(sealed, values[_VARIABLES], codec)
         if require_transaction is not False:
             first = await run_async(connection, TRANSACTION_ID, [])
             check_transaction(first, await run_async(connection, TRANSACTION_ID, []))

@@ -1,10 +1,13 @@
 """The codec that a client and a worker take."""
 
+import sys
+from dataclasses import replace
 from typing import Any
 lazy from collections.abc import Mapping
 
 from millrace._json import dump_variables
 from millrace._numbers import read_exactly
+from millrace._outbox.sealed_values import offer_codec
 from millrace._outbox.stored_values import offer_to_outboxes
 from millrace.codec._envelope import INHERITED
 from millrace.codec._jobs import around
@@ -20,13 +23,17 @@ lazy from millrace.codec._jobs import Handler
 
 
 class Codec:
-    """Pass it as `codec` to `Client` or `Worker`. Without options it only carries `bytes`."""
+    """Pass it as `codec` to `Client` or `Worker`. Without options it only carries `bytes`.
+
+    The outboxes of this process seal their rows with it.
+    """
 
     def __init__(self, *, offload: Offload | None = None, encrypt: Encrypt | None = None) -> None:
         if not isinstance(offload, Offload | None) or not isinstance(encrypt, Encrypt | None):
             raise TypeError("Expected offload=Offload(...) and encrypt=Encrypt(...)")
         self._offload, self._encrypt = offload, encrypt
         self._has_marked_rows = False
+        offer_codec(self, () if encrypt is None else encrypt.variables)
 
     def encode(self, variables: Record) -> dict[str, Any]:
         """Seal and store variables that go to the broker in another way, such as by REST.
@@ -45,6 +52,11 @@ class Codec:
     def decode_text(self, text: str) -> str:
         """Open what `Encrypt.texts` has sealed in a text, such as an incident's. It blocks, too."""
         return open_texts(self._open().contents(), text)
+
+    def _seal(self, variables: Record) -> dict[str, Any]:
+        """Encode the variables of an outbox row. Large ones stay: a sweep does not see rows."""
+        inline = self._offload and replace(self._offload, above=sys.maxsize)
+        return Session(inline, self._encrypt, read_exactly).write(pack(variables))
 
     def _mark_rows(self) -> None:
         if self._offload is not None and not self._has_marked_rows:

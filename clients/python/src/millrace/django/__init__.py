@@ -18,6 +18,7 @@ from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.functional import SimpleLazyObject, empty, new_method_proxy
 
 from millrace._broker_limits import check_json
+from millrace._outbox.sealed_values import sealed
 from millrace._sync.driver import run
 from millrace._worker.django_connections import has_own_transaction
 from millrace.django._commit import at_commit, open_transactions
@@ -111,8 +112,8 @@ def _enqueue(
         raise invalid_argument(f"Expected options of the outbox, but got {', '.join(lacking)}")
     if using not in {None, alias}:
         raise invalid_argument(f"Expected the database of the outbox, {alias!r}, but got {using!r}")
-    row = Outbox(lambda values: values).enqueue(job, variables, **options)
-    _, _, _, text, _ = row
+    *head, text, row_options = Outbox(lambda values: values).enqueue(job, variables, **options)
+    row = [*head, sealed(text, inner._codec), row_options]
     if inner._codec is None:  # The relay's codec may store or seal what the broker refuses.
         check_json("variables", text)
 

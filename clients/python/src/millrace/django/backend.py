@@ -213,7 +213,8 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         if not rows:
             return None
         variables, created_at, failed_at, error = rows[0]
-        result = self._found_result(queue, id, json.loads(variables))
+        stored, codec = json.loads(variables), client._inner._codec
+        result = self._found_result(queue, id, stored if codec is None else codec.decode(stored))
         _update(result, enqueued_at=created_at)
         if failed_at is not None:
             errors = [_error_of(error)]

@@ -71,6 +71,35 @@ final class Coding {
     return Tree.text(new CodecWriter(subjects()).variables(tree));
   }
 
+  /**
+   * Seals the JSON of an outbox row. Large values stay, because a sweep does not see rows. So does
+   * a row that was encoded before.
+   */
+  String sealRow(String variables) {
+    if (codec.keys == null) {
+      return variables;
+    }
+    var tree = (Map<?, ?>) Tree.of(variables);
+    var inline = new Subjects(codec.withoutOffload(), Map.of());
+    return hasPlainSecret(tree, "") ? Tree.text(new CodecWriter(inline).variables(tree)) : variables;
+  }
+
+  private boolean hasPlainSecret(Object value, String name) {
+    if (value == null || value instanceof Map<?, ?> own && own.containsKey(Envelope.MEMBER)) {
+      return false;
+    }
+    if (codec.sealedNames.stream().anyMatch(name::equalsIgnoreCase)) {
+      return true;
+    }
+    return switch (value) {
+      case List<?> items -> items.stream().anyMatch(item -> hasPlainSecret(item, ""));
+      case Map<?, ?> members ->
+          members.entrySet().stream()
+              .anyMatch(member -> hasPlainSecret(member.getValue(), (String) member.getKey()));
+      default -> false;
+    };
+  }
+
   /** Throws or warns if a key has a sealed value of the job, or of these variables. */
   void checkKeys(Map<?, ?> variables, String... keys) {
     if (codec.keys != null && !Stream.of(keys).allMatch(String::isEmpty)) {

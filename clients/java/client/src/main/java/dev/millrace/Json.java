@@ -172,6 +172,11 @@ final class Json {
     return forCall(() -> isCoded ? encode(variables, keys) : write(variables));
   }
 
+  /** Writes the variables of an outbox row, with the errors of the client. */
+  String writeForRow(Object variables) {
+    return forCall(() -> coding == null ? write(variables) : coding.sealRow(write(variables)));
+  }
+
   static String forCall(Supplier<String> writer) {
     try {
       return writer.get();

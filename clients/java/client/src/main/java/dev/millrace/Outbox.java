@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
  *
  * <p>Each command returns the id of its row. It throws a {@link MillraceException} with {@link
  * ErrorCode#INVALID_ARGUMENT} if the connection commits automatically, or if the relay would refuse
- * an option. Rows hold plain values: the codec that counts is the relay's.
+ * an option. The client's codec seals the variables that it names, and the relay's offloads large
+ * ones.
  */
 public final class Outbox {
   /** PostgreSQL cuts names at 63 bytes, and that of the index has 4 more. */
@@ -99,7 +100,7 @@ public final class Outbox {
       statement.setString(1, id.toString());
       statement.setString(2, kind);
       statement.setString(3, name);
-      statement.setString(4, variables == null ? "{}" : client.json.writeForCall(variables, false));
+      statement.setString(4, variables == null ? "{}" : client.json.writeForRow(variables));
       statement.setString(5, options);
       statement.executeUpdate();
     }

@@ -60,6 +60,10 @@ public final class VariableCodec {
     this.owner = owner;
   }
 
+  VariableCodec withoutOffload() {
+    return new VariableCodec(null, Integer.MAX_VALUE, keys, subjectName, sealedNames, sealsTexts);
+  }
+
   /** A codec that only carries binary values. */
   public static VariableCodec create() {
     return new VariableCodec(null, Integer.MAX_VALUE, null, null, Set.of(), false);
