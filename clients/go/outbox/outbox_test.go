@@ -48,18 +48,6 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 	}
 }
 
-// recordingTx keeps the variables of the last row.
-type recordingTx struct {
-	outbox.SQLTx
-
-	variables string
-}
-
-func (tx *recordingTx) ExecContext(_ context.Context, _ string, values ...any) (sql.Result, error) {
-	tx.variables, _ = values[3].(string)
-	return nil, nil
-}
-
 func TestARowHoldsNoValueThatACodecOfTheProcessSeals(t *testing.T) {
 	name, large := "iban"+rand.Text(), strings.Repeat("x", 500)
 	options := codec.Options{
@@ -103,10 +91,12 @@ func TestOverlongNamesAreRefused(t *testing.T) {
 
 type recordingTx struct {
 	outbox.SQLTx
-	options []any
+	options   []any
+	variables string
 }
 
 func (tx *recordingTx) ExecContext(_ context.Context, _ string, values ...any) (sql.Result, error) {
+	tx.variables, _ = values[3].(string)
 	tx.options = append(tx.options, values[len(values)-1])
 	return nil, nil
 }

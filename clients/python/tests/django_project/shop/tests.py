@@ -4,6 +4,7 @@
 import asyncio
 import contextlib
 import dataclasses
+import tempfile
 import time
 import warnings
 from datetime import timedelta
@@ -20,6 +21,7 @@ from django.test import SimpleTestCase, TestCase, override_settings
 from django.utils import timezone
 
 from millrace import MillraceError, RunId
+from millrace.codec import Codec, Encrypt, FolderKeys
 from millrace.django import _tasks_api, client, enqueue_on_commit
 from millrace.django.backend import MillraceBackend
 from millrace.errors import RetryableError
@@ -179,6 +181,18 @@ class ThroughOutbox(Direct):
             with warnings.catch_warnings():
                 warnings.simplefilter("error")
                 enqueue_on_commit("unserved", using="default")
+
+    def test_a_row_is_sealed_with_the_codec_of_the_client(self) -> None:
+        keys = FolderKeys(self.enterContext(tempfile.TemporaryDirectory()))
+        codec = Codec(encrypt=Encrypt(keys, ["iban"], "customer"))
+        self.enterContext(self.settings(MILLRACE={"OUTBOX": "default", "CLIENT": {"codec": codec}}))
+        with transaction.atomic(), connection.cursor() as cursor:
+            result = tasks.echo.enqueue(customer=7, iban="DE0212030000")
+            cursor.execute("SELECT variables::text FROM millrace_outbox")
+            [row] = [text for (text,) in cursor.fetchall() if '"iban"' in text]
+            assert "DE0212030000" not in row
+            assert tasks.echo.get_result(result.id).kwargs["iban"] == "DE0212030000"
+            transaction.set_rollback(True)
 
     def test_a_result_is_ready_while_it_is_a_row(self) -> None:
         with transaction.atomic():
