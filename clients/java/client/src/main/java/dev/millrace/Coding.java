@@ -81,7 +81,9 @@ final class Coding {
     }
     var tree = (Map<?, ?>) Tree.of(variables);
     var inline = new Subjects(codec.withoutOffload(), Map.of());
-    return hasPlainSecret(tree, "") ? Tree.text(new CodecWriter(inline).variables(tree)) : variables;
+    return hasPlainSecret(tree, "")
+        ? Tree.text(new CodecWriter(inline).variables(tree))
+        : variables;
   }
 
   private boolean hasPlainSecret(Object value, String name) {
