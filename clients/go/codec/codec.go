@@ -110,7 +110,7 @@ func New(options Options) (*Codec, error) {
 			}
 		}
 		c.encrypt = Encrypt{Keys: encrypt.Keys, Variables: slices.Clone(encrypt.Variables), Subject: encrypt.Subject}
-		// The relay offloads large values, because a sweep does not see the references of a row.
+		// The relay offloads large values, because a sweep does not read the table.
 		rowseal.Offer(&Codec{inlineBytesMax: math.MaxInt, encrypt: c.encrypt, warned: c.warned}, encrypt.Variables)
 	}
 	return c, nil

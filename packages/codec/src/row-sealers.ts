@@ -8,7 +8,7 @@ const sealers = ((globalThis as Record<symbol, Map<string, ((variables: object) 
 ] ??= new Map());
 
 export function offerRowSealer(settings: Settings): void {
-  // The relay offloads large values, because a sweep does not see the references of a row.
+  // The relay offloads large values, because a sweep does not read the table.
   const inline = { ...settings, inlineBytesMax: Number.POSITIVE_INFINITY };
   const seal = (variables: object): Promise<object> => new Session(inline, []).encode(variables);
   for (const name of settings.sealedNames) sealers.set(name, sealers.has(name) ? null : seal);
