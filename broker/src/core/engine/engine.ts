@@ -7,6 +7,7 @@ import { gate } from './bpmn/suspension/gate.ts';
 import { processorOf } from './commands/index.ts';
 import { answerStays } from './commands/journal-stay.ts';
 import { raiseOldPartition } from './commands/raise-old-data.ts';
+import { refuseUnsealing } from './commands/sealed-variables.ts';
 import { postponeMoves } from './fleet/move/follow-ups.ts';
 import { callerObstacle } from './fleet/move/obstacles.ts';
 import { markedIfMoved } from './fleet/move/old-keys.ts';
@@ -118,11 +119,23 @@ export class Engine {
 
   /** Answers a command that `isRead`. The state stays as it is, also in its stored form, and the step has no records. */
   read(command: AnyRecord): Step {
+    return this.#dryRun(command, (p) => this.#run(p, false));
+  }
+
+  /** Answers a command that must stay out of the log, because it has a readable value for a sealed variable. Others get no answer. */
+  screen(command: AnyRecord): Step {
+    return this.#dryRun(command, (p) => {
+      const refusal = refuseForeignTenant(this.state, command) === undefined ? refuseUnsealing(p) : undefined;
+      if (refusal !== undefined) p.reject(refusal);
+    });
+  }
+
+  #dryRun(command: AnyRecord, act: (p: Processing) => unknown): Step {
     this.#models.trim(this.#modelBytesMax);
     const p = this.#processingOf(command);
     this.state.undoLog.begin();
     try {
-      this.#run(p, false);
+      act(p);
       this.state.residency.check();
     } catch (fault) {
       const missing = this.state.residency.takeMissing();
@@ -228,7 +241,7 @@ export class Engine {
   /** Returns the commands that did not fit into the step. */
   #run(p: Processing, isInherited: boolean): readonly AnyCommand[] {
     raiseOldPartition(p, isInherited);
-    const refusal = refuseForeignTenant(this.state, p.command) ?? this.#processOne(p, p.command);
+    const refusal = refuseForeignTenant(this.state, p.command) ?? refuseUnsealing(p) ?? this.#processOne(p, p.command);
     if (refusal !== undefined) {
       // A rejected command changes nothing, so the events before the rejection are undone.
       this.#undo();

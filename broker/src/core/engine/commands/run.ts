@@ -17,7 +17,6 @@ import { addMark, dropMarks } from '../journal/marks.ts';
 import { endStepBackoffs } from '../journal/step-backoff.ts';
 import { bytesProblem } from '../processing/instance-limits.ts';
 import type { Processing, Processor, Processors } from '../processing/processing.ts';
-import { refuseUnsealing } from '../processing/sealed-variables.ts';
 import { replaceLocal, visibleVariables } from '../processing/variables.ts';
 import { ownsRoutingKey, refuseEra } from '../routing/claims.ts';
 import { redirectMessage } from '../routing/routing.ts';
@@ -249,8 +248,6 @@ function changeInput(p: Processing, run: OpenRun, input: string): Rejection | un
       `Expected a delayed, retrying, failed or ended run for a new input, but it is ${state}: wait, or cancel it first`,
     );
   const { key } = run.instance;
-  const unsealing = refuseUnsealing(p, [key], input);
-  if (unsealing !== undefined) return unsealing;
   const before = p.state.sizes.of(key).bytes;
   setInput(p, run, input);
   const tooLarge = p.state.sizes.of(key).bytes > before ? bytesProblem(p, key, 0) : undefined;

@@ -12,7 +12,6 @@ import { PRIORITY_MAX } from '../bpmn/lifecycle/user-task-plan.ts';
 import { beginTransition, changeUserTask, continueUserTask, denyTransition } from '../bpmn/lifecycle/user-tasks.ts';
 import { contextOf, type ElementContext } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
-import { refuseUnsealing } from '../processing/sealed-variables.ts';
 
 type Command = RecordOf<'USER_TASK'>;
 type TaskValue = Value<'USER_TASK'>;
@@ -68,8 +67,6 @@ function complete(p: Processing, command: Command): Rejection | undefined {
   const open = ownTask(p, command, 'complete');
   if (isProblem(open)) return open;
   const { variables, action } = command.value;
-  const unsealing = refuseUnsealing(p, [open.value.elementInstanceKey], variables);
-  if (unsealing !== undefined) return unsealing;
   beginTransition(open.context, 'COMPLETING', { ...open.value, variables, action: action === '' ? 'complete' : action });
   return undefined;
 }

@@ -5,8 +5,7 @@ import { updateVariables } from '../bpmn/lifecycle/user-tasks.ts';
 import { contextOf } from '../processing/element-context.ts';
 import { bytesProblem } from '../processing/instance-limits.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
-import { refuseUnsealing } from '../processing/sealed-variables.ts';
-import { nestedScopes, setDocument } from '../processing/variables.ts';
+import { setDocument } from '../processing/variables.ts';
 
 export const variableDocumentCommands: Processors<'VARIABLE_DOCUMENT'> = { UPDATE: updateDocument };
 
@@ -20,8 +19,6 @@ function updateDocument(p: Processing, command: RecordOf<'VARIABLE_DOCUMENT'>): 
       `Expected to update variables for element with key '${wireKey(p.config.partition, scopeKey)}', but no such element was found`,
     );
   }
-  const unsealing = refuseUnsealing(p, command.value.replacesNested ? nestedScopes(p, scopeKey) : [scopeKey], command.value.variables);
-  if (unsealing !== undefined) return unsealing;
   const before = p.state.sizes.of(scope.processInstanceKey).bytes;
   const context = scope.userTaskKey < 0 ? undefined : contextOf(p, scopeKey);
   if (context !== undefined && updateVariables(context, command.value)) return undefined;

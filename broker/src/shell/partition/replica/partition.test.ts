@@ -1,5 +1,5 @@
 /** Tests a whole partition on real files in a temporary folder, through its public interface. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
@@ -120,6 +120,28 @@ test('too many new instances are refused until the store has some of them', { ti
   expect(intent(completed)).toBe('EVENT COMPLETED');
   for (let index = 0; index < 12; index++)
     await expect.poll(async () => intent(await partition.submit(create)), { timeout: 30_000 }).toBe('EVENT CREATED');
+  await close();
+});
+
+test('a readable value for a sealed variable stays out of the log, also if its instance is in the store', async () => {
+  const directory = newFolder();
+  const first = await open(directory, 'UTC', 0);
+  await first.partition.submit(deploy);
+  const variables = '{"iban":{"millrace:codec":{"subject":"17"}}}';
+  const created = await first.partition.submit({ ...create, value: { ...create.value, variables } } as AnyCommand);
+  const scopeKey =
+    created.kind === 'record' && created.record.valueType === 'PROCESS_INSTANCE_CREATION' ? created.record.value.processInstanceKey : -1;
+  await first.close();
+  const { partition, close } = await open(directory, 'UTC', 0);
+  const set = (variables: string) => {
+    const value = valueTypes.VARIABLE_DOCUMENT.codec.complete({ scopeKey, variables });
+    return partition.submit({ valueType: 'VARIABLE_DOCUMENT', intent: 'UPDATE', key: -1, value });
+  };
+  const answers = await Promise.all(['{"note":"before"}', '{"iban":"GB33"}', '{"note":"after"}'].map(set));
+  expect(answers.map(intent)).toEqual(['EVENT UPDATED', expect.stringContaining("Expected 'iban' to stay sealed"), 'EVENT UPDATED']);
+  const files = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const stored = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join();
+  expect(['"after"', 'GB33'].map((text) => stored.includes(text))).toEqual([true, false]);
   await close();
 });
 

@@ -7,6 +7,7 @@ import { refusalOfScope } from '../../../gateway/service/authorization/command-l
 import { type Choice, chosenItems } from '../../../gateway/service/batch-operations/items.ts';
 import { sourcePartitions } from '../../../gateway/service/batch-operations/move-plan.ts';
 import { type BatchAction, batchScope, startBatch } from '../../../gateway/service/batch-operations/start-batch.ts';
+import { unlessUnsealed } from '../../../gateway/service/batch-operations/unsealing.ts';
 import type { BatchChange, BatchControl, BatchPlan, ChosenItems, WrittenBatch } from '../../../gateway/service/context/batch-types.ts';
 import { changeableInstance, scopeOf } from '../../../gateway/service/dispatch/queries.ts';
 import { type OperationName, operations } from '../../../gateway/service/operations/operations.ts';
@@ -53,6 +54,9 @@ async function itemsOf(
       oldKeys,
     );
   const items = await find(choice, scope);
+  const { variables = '{}' } = plan;
+  if (type === 'ADD_VARIABLE')
+    await read(request, context, (readModel, options) => unlessUnsealed(readModel, items, variables, { ...options, ...scope }));
   const { caller } = request;
   if (items.length > 0 || scope.visible === undefined || caller?.grant(operations.getProcessInstance).refusal !== undefined) return items;
   // An empty operation would hide that the items which the caller sees stay as they are.

@@ -10,7 +10,7 @@ import type { BatchItem, ChosenItems } from '../context/batch-types.ts';
 import { ItemList, piecesOf } from './item-list.ts';
 
 /** Items are looked up by so many keys with one query. */
-const KEYS_PER_QUERY = 5_000;
+export const KEYS_PER_QUERY = 5_000;
 
 /** Which items somebody has chosen. The two filters apply to open incidents and running instances; for a deletion, to finished ones. */
 export interface Choice {

@@ -116,7 +116,11 @@ export async function askEngine(
   context: ServiceContext,
   requester: Requester,
 ): Promise<RunAnswer | Refusal> {
-  const answer = await submitCommand(target.id ? runById : runByKey, RunCommand.fromPartial({ ...target, intent }), context, requester);
+  const give = (command: Partial<RunCommand>): Promise<RunAnswer | Refusal> =>
+    submitCommand(target.id ? runById : runByKey, RunCommand.fromPartial({ ...target, ...command }), context, requester);
+  // A new input may have a secret in plain, and only the partition of the open run can keep that out of its log.
+  const found = target.input ? await give({ intent: 'GET', input: '' }) : undefined;
+  const answer = found !== undefined && (isProblem(found) || found.run === undefined) ? found : await give({ intent });
   if (isProblem(answer)) return answer.code === status.NOT_FOUND ? { run: undefined, whole: undefined } : answer;
   const { holderKey } = answer;
   const heldId = target.id || target.heldId;

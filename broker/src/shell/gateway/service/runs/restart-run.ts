@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { EnqueueJobRequest, EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
-import { unsealingProblem } from '../../../../core/engine/processing/sealed-variables.ts';
+import { unsealingProblem } from '../../../../core/engine/commands/sealed-variables.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';
 import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';

@@ -21,6 +21,7 @@ import { Outbox } from './outbox.ts';
 import { Pacer } from './pacer.ts';
 import { Reads } from './reads.ts';
 import type { ReplicationProblem } from './replication.ts';
+import { needsScreening, screened } from './screening.ts';
 
 /**
  * The loop of a partition on the broker that leads it, and its only writer. Each time in which the
@@ -212,10 +213,17 @@ export class PartitionLoop {
   /** Appends what waits as one batch, and commits it. False: the loop must stop or pause. */
   async #appendAndCommit(): Promise<boolean> {
     const { clock, replication } = this.#parts;
+    let nowMs = clock.nowMs();
+    let waiting = this.#committed.isEmpty ? this.#admission.take(nowMs) : [];
+    if (waiting.some(needsScreening)) {
+      const passed = await screened(waiting, this.#parts, this.#phase);
+      if (isProblem(passed)) this.#fail(passed.problem);
+      if (isProblem(passed) || this.#phase.hasStopped) return false;
+      [waiting, nowMs] = [passed, clock.nowMs()];
+    }
     this.#pacer.appending();
     this.#committed.forecast.endBatch();
-    const nowMs = clock.nowMs();
-    const refused = this.#next.append(this.#committed.isEmpty ? this.#admission.take(nowMs) : [], nowMs);
+    const refused = this.#next.append(waiting, nowMs);
     if (refused?.kind === 'disk-full') {
       this.#admission.refuseAll({ kind: 'exhausted', reason: DISK_FULL_REASON });
       this.#pacer.pause();

@@ -1,8 +1,11 @@
 /** Keeps a caller without the codec, such as the web page or the command line, from replacing a sealed value with a readable one. */
 import { ENVELOPE_MEMBER } from '../../feel/envelope.ts';
 import { documentMembers } from '../../protocol/document.ts';
-import { type Rejection, rejection } from '../../protocol/record.ts';
-import type { Processing } from './processing.ts';
+import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
+import { isAllowed } from '../../protocol/values/schedule.ts';
+import type { Processing } from '../processing/processing.ts';
+import { nestedScopes } from '../processing/variables.ts';
+import { openRun, openRunsWith } from '../runs/open-run.ts';
 
 type Member = readonly [name: string, value: unknown];
 type Members = Readonly<Record<string, unknown>>;
@@ -22,9 +25,31 @@ export function unsealingProblem(stored: string, given: string): string | undefi
   return `Expected '${name}' to stay sealed, but its new value would be stored in plain: leave it as it is, or send it through an SDK with the codec. If it is no secret any more, set it to null first`;
 }
 
-/** Refuses variables that would unseal those of the same names in these scopes, or above them. */
-export function refuseUnsealing(p: Processing, scopeKeys: readonly number[], given: string): Rejection | undefined {
-  const scopes = new Set(scopeKeys);
+/** The same for one variable and two JSON values. */
+export function unsealingOfVariable(name: string, stored: string, given: string): string | undefined {
+  const member = JSON.stringify(name);
+  return unsealingProblem(`{${member}:${stored}}`, `{${member}:${given}}`);
+}
+
+/** The JSON object with which a command replaces variables; empty if it is no such command. */
+export function replacingVariables(command: AnyCommand): string {
+  switch (command.valueType) {
+    case 'VARIABLE_DOCUMENT':
+      return command.value.variables;
+    case 'USER_TASK':
+      return command.intent === 'COMPLETE' ? command.value.variables : '';
+    case 'RUN':
+      return command.value.newInput;
+    default:
+      return '';
+  }
+}
+
+/** Refuses a command whose variables would unseal those of the same names in its scopes, or above them. */
+export function refuseUnsealing(p: Processing): Rejection | undefined {
+  const given = replacingVariables(p.command);
+  if (given === '') return undefined;
+  const scopes = new Set(scopesOf(p, p.command));
   for (const key of scopes) {
     const parentKey = p.state.elements.flowScopeOf(key);
     if (parentKey >= 0) scopes.add(parentKey);
@@ -33,11 +58,22 @@ export function refuseUnsealing(p: Processing, scopeKeys: readonly number[], giv
     for (const key of scopes) {
       const stored = p.state.variables.get(key, name)?.value;
       if (stored === undefined) continue;
-      const member = JSON.stringify(name);
-      const problem = unsealingProblem(`{${member}:${stored}}`, `{${member}:${value}}`);
+      const problem = unsealingOfVariable(name, stored, value);
       if (problem !== undefined) return rejection('INVALID_ARGUMENT', problem);
     }
   return undefined;
+}
+
+function scopesOf(p: Processing, command: AnyRecord): readonly number[] {
+  if (command.valueType === 'VARIABLE_DOCUMENT') {
+    const { scopeKey, replacesNested } = command.value;
+    return replacesNested && p.state.elements.get(scopeKey) !== undefined ? nestedScopes(p, scopeKey) : [scopeKey];
+  }
+  if (command.valueType !== 'RUN') return [p.state.userTasks.get(command.key)?.value.elementInstanceKey ?? -1];
+  const { key, value: asked } = command;
+  return [openRun(p, key), ...(asked.businessId === '' ? [] : openRunsWith(p, asked))].flatMap((run) =>
+    run !== undefined && isAllowed(asked.scopes, run.instance.tenantId, run.instance.bpmnProcessId) ? run.instance.key : [],
+  );
 }
 
 /** The members of all objects in a value, except those inside of envelopes. */

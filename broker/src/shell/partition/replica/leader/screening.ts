@@ -1,0 +1,45 @@
+/** Keeps readable values for sealed variables out of the log. A rejection by the engine would come too late: the log has the command then. */
+import { replacingVariables } from '../../../../core/engine/commands/sealed-variables.ts';
+import type { Problem } from '../../../../core/protocol/problem.ts';
+import type { Answer } from '../partition.ts';
+import { commandRecordOf } from './command-records.ts';
+import type { WaitingCommand } from './inbox.ts';
+import type { PartitionLoopParts } from './loop-parts.ts';
+import type { LoopPhase } from './loop-phase.ts';
+
+const BEHIND: Answer = { kind: 'exhausted', reason: 'the partition is reading too many instances from the disk; retry later' };
+
+export function needsScreening({ command }: WaitingCommand): boolean {
+  return replacingVariables(command) !== '';
+}
+
+/**
+ * Answers the commands of a batch that must not be appended, and returns the others in their order, or why the store cannot be read.
+ * All committed commands must have been processed.
+ */
+export async function screened(
+  waiting: readonly WaitingCommand[],
+  { engine, pages, pieces, requests, clock }: PartitionLoopParts,
+  phase: LoopPhase,
+): Promise<readonly WaitingCommand[] | Problem> {
+  const passed: WaitingCommand[] = [];
+  let firstLoaded: WaitingCommand | undefined;
+  for (let next = 0; next < waiting.length && !phase.hasStopped;) {
+    const one = waiting[next] as WaitingCommand;
+    const step = needsScreening(one) ? engine.screen(commandRecordOf(one.command, one.requestId, clock.nowMs())) : undefined;
+    const [refusal] = step?.answers ?? [];
+    if (refusal !== undefined) requests.answer(one.requestId, refusal.record, 0);
+    else if (step?.missing === undefined) passed.push(one);
+    // Instances leave the memory only between two turns, so one batch must not read any number of them.
+    else if (firstLoaded !== undefined && firstLoaded !== one && pages.memory?.isBehind === true) requests.settle(one.requestId, BEHIND);
+    else {
+      const problem = await pages.load(step.missing);
+      if (problem !== undefined) return problem;
+      firstLoaded ??= one;
+      continue;
+    }
+    next++;
+    if (pieces.isOver) await pieces.next();
+  }
+  return passed;
+}
