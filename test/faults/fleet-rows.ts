@@ -136,7 +136,7 @@ export const fleetRows: readonly FleetRow[] = [
     number: 63,
     fault: 'proxies are killed',
     runRounds: (rounds) =>
-      runInFleet({ ...TWO_SITES, leaseMs: 600_000 }, rounds, async (running) => {
+      runInFleet(TWO_SITES, rounds, async (running) => {
         const { fleet, load } = running;
         await startBothSites(running);
         for (let round = 0; round < rounds; round++) {

@@ -110,8 +110,8 @@ test('a push stream gets them as they come', async () => {
 test.each([
   ['proxy', 2],
   ['broker', 1],
-])('jobs that are on their way when the push stream of a %s is cancelled are free at once', async (server, pushed) => {
-  // This client answers no ping, like one whose cancellation is faster than the jobs.
+])('jobs that were sent when the push stream of a %s is cancelled keep their leases', async (server, pushed) => {
+  // This client answers no ping, like one that starts its jobs and then loses its connection.
   const raw = new RawClient((server === 'proxy' ? fleet.proxy : fleet.brokers[0])?.gatewayAddress ?? '');
   onTestFinished(() => raw.close());
   const request = StreamActivatedJobsRequest.create({ type: 'work', timeout: 3_600_000n, tenantIds: ['a'] });
@@ -129,7 +129,8 @@ test.each([
     WAIT,
   );
   raw.send(frame(FRAME.resetStream, 0, stream, u32(ERROR.cancel)));
-  expectBoth(await twoBy(poll));
+  const later = [...(await poll({ requestTimeout: '1s' })), ...(await poll({ requestTimeout: '1s' }))];
+  expect(later).toHaveLength(2 - pushed);
 });
 
 test('a pushed job with a lease token can be completed without it', async () => {

@@ -6,6 +6,8 @@ export interface Period extends Span {
   readonly kind: PeriodKind;
   /** If it has one, it excuses nothing that is known to have happened in another cluster. */
   readonly clusterId?: number;
+  /** If it has one, it excuses no other call. */
+  readonly call?: string;
 }
 
 /** What these miss at one look may have come at the next. */
@@ -24,7 +26,8 @@ export class Excuses {
   /** Whether the docs give up a promise for this call. `spans`: when it was exposed. One of them must meet a period. */
   covers(breach: Breach, call: string, spans: readonly Span[], clusterId?: number): boolean {
     const here = this.periods.filter((period) => (period.clusterId ?? clusterId) === (clusterId ?? period.clusterId));
-    const periodsOf = (during: PeriodKind): readonly Period[] => here.filter(({ kind }) => kind === during);
+    const periodsOf = (during: PeriodKind): readonly Period[] =>
+      here.filter((period) => period.kind === during && (period.call ?? call) === call);
     return FLEET_EXEMPTIONS.some((one) => one.breach === breach && this.#world.exempts(one, call, spans, periodsOf(one.during)));
   }
 

@@ -14,6 +14,13 @@ testEvent(
 );
 
 testEvent(
+  'a job that is lost with a proxy waits for its lease',
+  4,
+  (seed) => runSeed(seed, { ...CALM, callRate: 20, cutRate: 1, proxyRate: 1.5, faultMsMax: 1_500, delayMsMax: 80 }),
+  'exempt.jobNotSent.brokenFeed',
+);
+
+testEvent(
   'other clusters refuse the commands of a clone',
   1,
   (seed) => runSeed(seed, DIRECTED, 'the instances of a clone are canceled, and those of the original wait'),

@@ -3,7 +3,7 @@ import type { Attempt } from '../world/world.ts';
 import type { Actors } from './actors.ts';
 import { Excuses, type Period } from './excuses.ts';
 import { type Evidence, safetyViolation } from './invariants.ts';
-import { dyingPeriods } from './orphaned-leases.ts';
+import { brokenFeedPeriods, dyingPeriods } from './orphaned-leases.ts';
 
 export class LogChecks {
   readonly excuses: Excuses;
@@ -26,7 +26,8 @@ export class LogChecks {
     return world.retry(async () => {
       await logs.catchUp(fleet.leaders.map(({ partition }) => partition));
       const ofList = logs.lists.periods(logs.versions, times.nowMs());
-      excuses.periods = [...ofList, ...clusters.flatMap(dyingPeriods), ...this.periodSources.flatMap((source) => source())];
+      const ofJobs = [...clusters.flatMap(dyingPeriods), ...brokenFeedPeriods(fleet)];
+      excuses.periods = [...ofList, ...ofJobs, ...this.periodSources.flatMap((source) => source())];
       for (const invariant of this.invariants) invariant(evidence);
       const violation = safetyViolation(evidence);
       if (violation !== undefined) throw new Error(violation);

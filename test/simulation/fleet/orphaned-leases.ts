@@ -10,7 +10,7 @@ import { runningSince, type SimProcess } from './sim-process.ts';
 
 /** Longest way of a job from its activation through a gateway to a proxy, in milliseconds. */
 const PASSING_MS_MAX = 100;
-/** A cluster takes a job back when its proxy has been silent for 5 s, and looks once a second. Milliseconds. */
+/** A cluster ends the stream of a proxy that has held jobs in silence for 5 s, and looks once a second. Milliseconds. */
 const SILENT_PROXY_MS_MAX = 6_000;
 
 type Broker = Pick<SimProcess, 'killedAtMs' | 'freezes'>;
@@ -27,6 +27,10 @@ export function dyingPeriods({ id: clusterId, brokers }: { readonly id: number; 
       return { kind: 'dying', clusterId, fromMs: diesWhole ? fromMs : runningSince(broker, untilMs, PASSING_MS_MAX), untilMs };
     }),
   );
+}
+
+export function brokenFeedPeriods({ strandedJobs }: SimFleet): readonly Period[] {
+  return strandedJobs.map(({ key, atMs }) => ({ kind: 'brokenFeed', call: `job ${key}`, fromMs: -Infinity, untilMs: atMs }));
 }
 
 /** Ends the leases of the jobs that an exemption covers. All others must end by themselves. */

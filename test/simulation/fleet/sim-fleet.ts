@@ -35,6 +35,8 @@ export class SimFleet implements Machines {
   readonly times = new CallTimes(() => createSimClock(this.scheduler).nowMs());
   readonly scheduler: SimScheduler;
   readonly grpc: SimGrpc;
+  /** See `SimGrpc.stranded`. `atMs` is by the clock of {@link times}. */
+  readonly strandedJobs: { readonly key: bigint; readonly type: string; readonly atMs: number }[] = [];
   readonly strays: StrayCommands;
   /** By id. Clusters and proxies take the sites in turn. */
   readonly clusters: readonly SimCluster[];
@@ -61,7 +63,8 @@ export class SimFleet implements Machines {
     this.world = new World(this, random, { workMs, pollMs: STEP_MS_MAX, waitMsMax: knobs.waitMsMax });
     const isFar = (from: string, to: string): boolean =>
       from !== CLIENT_HOST && to !== CLIENT_HOST && this.siteOf(from) !== this.siteOf(to);
-    this.grpc = new SimGrpc(new Lines(scheduler, (from, to) => (isFar(from, to) ? (knobs.delayMsMax * (1 + random.fraction())) / 2 : 0.5)));
+    const lines = new Lines(scheduler, (from, to) => (isFar(from, to) ? (knobs.delayMsMax * (1 + random.fraction())) / 2 : 0.5));
+    this.grpc = new SimGrpc(lines, ({ key, type }) => this.strandedJobs.push({ key, type, atMs: this.times.nowMs() }));
     this.strays = new StrayCommands(random);
     const around: Surroundings = {
       strays: this.strays,

@@ -1,6 +1,8 @@
 /** gRPC on simulated lines: the {@link Channel} of proxies, brokers and clients, and the server that has their real handlers. */
 import type { MethodDefinition } from '@grpc/grpc-js';
+import type { ActivatedJob } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../broker/src/core/protocol/status.ts';
+import { type FeedRequest, type FeedResponse, JobFeedService } from '../../../broker/src/gen/proto/millrace/fleet/v1/job_feed.ts';
 import type { Credentials, Failure, ServiceHost } from '../../../broker/src/shell/api/wire/calls.ts';
 import { StreamingCall } from '../../../broker/src/shell/api/wire/streaming-call.ts';
 import {
@@ -13,6 +15,7 @@ import {
 } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import { receivedRefusal } from '../../../broker/src/shell/gateway/service/requests/status-details.ts';
 import type { Cancel } from '../../../broker/src/shell/platform/timers.ts';
+import { FeedJobs } from './feed-jobs.ts';
 import { type Endpoint, type Lines, Pipe } from './sim-lines.ts';
 
 /** As in the real channel: longest wait for a connection, time between attempts, and until pings end a silent connection, ms. */
@@ -49,9 +52,12 @@ export class SimGrpc {
   /** By `host:port`. */
   readonly servers = new Map<string, SimServer>();
   readonly sessions = new Set<Session>();
+  /** Gets each job whose fate is unknown to a cluster when its stream to a proxy ends. */
+  readonly stranded: ((job: ActivatedJob) => void) | undefined;
 
-  constructor(lines: Lines) {
+  constructor(lines: Lines, stranded?: (job: ActivatedJob) => void) {
     this.lines = lines;
+    this.stranded = stranded;
   }
 
   /** `isPatient`: it never gives a silent connection up. */
@@ -98,6 +104,10 @@ class Session {
     this.up = new Pipe(grpc.lines, client, server.endpoint, () => this.#watch());
     this.down = new Pipe(grpc.lines, server.endpoint, client, () => this.#watch());
     grpc.sessions.add(this);
+  }
+
+  strand(jobs: readonly ActivatedJob[]): void {
+    for (const job of jobs) this.#grpc.stranded?.(job);
   }
 
   /** Both ends learn it when their lines allow. With `losesRest`, what is under way is lost. */
@@ -309,6 +319,7 @@ class ServedCall {
   readonly #handler: Handler;
   /** Undefined stands for the end of the requests. */
   readonly #unread: (Buffer | undefined)[] = [];
+  readonly #feed: FeedJobs | undefined;
   #stream: StreamingCall | undefined;
   #isPaused = true;
   #isOver = false;
@@ -320,6 +331,7 @@ class ServedCall {
     this.credentials = credentials ?? CREDENTIALS;
     this.#responses = responses;
     [this.#definition, this.#handler] = method;
+    this.#feed = path === JobFeedService.feed.path ? new FeedJobs() : undefined;
   }
 
   open(): void {
@@ -352,8 +364,9 @@ class ServedCall {
     this.#isPaused = isPaused;
     while (!this.#isPaused && !this.#isOver && this.#unread.length > 0) {
       const bytes = this.#unread.shift();
-      if (bytes === undefined) this.#stream?.emit('end');
-      else this.#stream?.emit('data', this.#definition.requestDeserialize(bytes));
+      const request = bytes && this.#definition.requestDeserialize(bytes);
+      if (request !== undefined) this.#feed?.received(request as FeedRequest);
+      this.#stream?.emit(request === undefined ? 'end' : 'data', request);
     }
   }
 
@@ -362,6 +375,7 @@ class ServedCall {
   sendMessage(message: unknown, sent?: () => void): boolean {
     if (this.#isOver) return false;
     const bytes = Buffer.from(this.#definition.responseSerialize(message));
+    this.#feed?.sent(message as FeedResponse);
     this.#session.down.send(() => this.#responses.message(bytes));
     if (sent !== undefined) queueMicrotask(sent);
     return true;
@@ -382,6 +396,7 @@ class ServedCall {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#session.served.delete(this);
+    this.#session.strand(this.#feed?.unsettled ?? []);
     const stream = this.#stream;
     if (stream === undefined) return;
     stream.cancelled = true;

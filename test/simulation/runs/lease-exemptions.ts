@@ -5,7 +5,7 @@ import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { Channel } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Actors } from '../fleet/actors.ts';
 import { hostOfChannel } from '../fleet/sim-grpc.ts';
-import { HISTORY_REMOVED, JOB_FOR_CUT_PROXY, JOB_NOT_PASSED_ON, JOB_OF_GATEWAY, JOB_OF_PROXY } from '../world/exemptions.ts';
+import { HISTORY_REMOVED, JOB_FOR_CUT_PROXY, JOB_NOT_PASSED_ON, JOB_OF_GATEWAY } from '../world/exemptions.ts';
 import { hostOf } from '../world/sim-brokers.ts';
 import type { Span } from '../world/world.ts';
 import type { Cluster } from './stages.ts';
@@ -36,6 +36,8 @@ export interface LeaseExemptions {
   polled?(type: string, proxy: string, span: Span): void;
   /** This run shows as running, though no worker has got it. A proxy may have been unable to withdraw its offer for the type. */
   coversStaleOffer?(type: string, key: bigint): boolean;
+  /** A job of this type was on a stream to a proxy when that ended. */
+  coversStrandedJob?(type: string): boolean;
   /** This run has ended, and the way from its key leads through a cluster that is out of the fleet now. */
   coversEndedRun?(key: bigint): boolean;
 }
@@ -58,7 +60,7 @@ export function clusterExemptions({ world, faults }: Cluster): LeaseExemptions {
   };
 }
 
-/** A cluster offers a job again if the proxy's confirmation of its delivery does not arrive. */
+/** A job that a cluster has sent to a proxy keeps its lease if their stream breaks. */
 export function fleetExemptions({ world, fleet, faults, mover }: Actors): LeaseExemptions {
   const keysFrom = (key: bigint): bigint[] => [
     key,
@@ -68,6 +70,10 @@ export function fleetExemptions({ world, fleet, faults, mover }: Actors): LeaseE
   return {
     offerMs: PROXY_OFFER_MS,
     polled: (type, proxy, span) => void polls.push({ ...span, type, proxy }),
+    coversStrandedJob(type) {
+      const now = fleet.strandedJobs.some((job) => job.type === type) ? [{ fromMs: world.nowMs, untilMs: world.nowMs }] : [];
+      return world.exempts(JOB_FOR_CUT_PROXY, `a job of ${type}`, world.nowMs, now);
+    },
     coversStaleOffer(type, key) {
       const hosts = fleet.cluster(clusterOfKey(key)).brokers.map(({ host }) => host);
       const cuts = faults.outages.filter((outage) =>
@@ -82,11 +88,11 @@ export function fleetExemptions({ world, fleet, faults, mover }: Actors): LeaseE
       );
       return world.exempts(JOB_FOR_CUT_PROXY, `run ${key}`, world.nowMs, cuts.map(lasting));
     },
-    coversSecondOffer({ job, channel, atMs }) {
-      const way = [hostOfChannel(channel), ...fleet.cluster(clusterOfKey(job.key)).brokers.map(({ host }) => host)];
+    coversSecondOffer({ job, atMs }) {
+      const way = fleet.cluster(clusterOfKey(job.key)).brokers.map(({ host }) => host);
       const failures = faults.outages.filter(({ hosts }) => hosts.some((host) => way.includes(host)));
       const passing = { fromMs: atMs - PASSING_MS_MAX, untilMs: atMs + PASSING_MS_MAX };
-      return world.exempts(JOB_OF_PROXY, `job ${job.key}`, [passing], failures);
+      return world.exempts(JOB_OF_GATEWAY, `job ${job.key}`, [passing], failures);
     },
     coversEndedRun(key) {
       const lists = fleet.leaders.flatMap((replica) => replica.state().fleet.list ?? []);

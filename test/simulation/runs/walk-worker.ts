@@ -55,6 +55,7 @@ export class WalkWorker {
 
   /** Throws {@link LostLease} if the broker rightly offers a run again that this worker has. `earlier`: those before the last step. */
   async endIfTakenBack(earlier: readonly ModelRun[]): Promise<void> {
+    this.#endIfStranded();
     // A job that is offered again does not park: its next worker does that.
     const ended = earlier.filter(({ state }) => state === 'canceled' || state === 'sleeping');
     const leased = [...ended, ...this.#model.runs.filter(({ state }) => state === 'running')];
@@ -64,13 +65,18 @@ export class WalkWorker {
     }
   }
 
-  /** Throws {@link LostLease} if a run that waits was sent to a proxy that is cut off, once it has come back. */
+  /** Throws {@link LostLease} if a run that waits was sent to a proxy that is cut off, once it has come back or is known to be lost. */
   async endIfSentAway({ key }: ModelRun): Promise<void> {
     if (this.#exemptions?.coversStaleOffer?.(this.#walk.type, key) !== true) return;
     for (; ; await this.#walk.client.pause(REPEAT_MS)) {
       const found = await this.#walk.get(key);
       if (found !== undefined && stateOf(found) === 'waiting') throw new LostLease();
+      this.#endIfStranded();
     }
+  }
+
+  #endIfStranded(): void {
+    if (this.#exemptions?.coversStrandedJob?.(this.#walk.type) === true) throw new LostLease();
   }
 
   #endIfExempt(run: ModelRun): void {
@@ -101,6 +107,7 @@ export class WalkWorker {
       const { running } = await client.insist(RunsService.countRuns, CountRunsRequest.fromPartial({ filter: { types: [type] } }));
       // Otherwise the job must come back, or the walk does not end.
       if (running > leased && this.#exemptions?.coversMissingJob(type, fromMs) === true) throw new LostLease();
+      if (running > leased) this.#endIfStranded();
     }
   }
 

@@ -16,11 +16,6 @@ export const JOB_OF_GATEWAY: Exemption = {
   sentence: 'A job that it delivered in its last milliseconds, if its machine goes silent',
 };
 
-export const JOB_OF_PROXY: Exemption = {
-  name: 'jobOfProxy',
-  sentence: 'A job that it delivered in its last milliseconds',
-};
-
 export const JOB_NOT_PASSED_ON: Exemption = {
   name: 'jobNotPassedOn',
   sentence: 'A job that it was passing on can wait for its lease',
@@ -28,7 +23,7 @@ export const JOB_NOT_PASSED_ON: Exemption = {
 
 export const JOB_FOR_CUT_PROXY: Exemption = {
   name: 'jobForCutProxy',
-  sentence: 'A run that the cluster sends to it shows as running until it is offered again',
+  sentence: 'A job that the cluster has sent to it shows as running, and can wait for its lease',
 };
 
 export const HISTORY_REMOVED: Exemption = {
@@ -95,8 +90,10 @@ export type Breach =
  * - `uncopied`: from the first deployment that a forced home lacks until all know of that home.
  * - `formerHome`: from the last copy of the due dates that a forced home has got until all know of it, in the other clusters.
  * - `dying`: the last moments of a broker, in which it has passed jobs on.
+ * - `brokenFeed`: of one job, until the end of a stream to a proxy that has neither confirmed nor returned it.
  */
-export type PeriodKind = 'lostSeconds' | 'outage' | 'givenUp' | 'removed' | 'anyRemoved' | 'uncopied' | 'formerHome' | 'dying';
+export type PeriodKind =
+  'lostSeconds' | 'outage' | 'givenUp' | 'removed' | 'anyRemoved' | 'uncopied' | 'formerHome' | 'dying' | 'brokenFeed';
 
 /** For one kind of breach in one kind of period. */
 export interface FleetExemption extends Exemption {
@@ -142,4 +139,5 @@ export const FLEET_EXEMPTIONS: readonly FleetExemption[] = [
     'An event that the old home fired just before it failed can therefore fire twice. If the old home is only cut off',
   ),
   allow('jobNotSent', 'dying', 'A job that it was passing on can wait for its lease'),
+  allow('jobNotSent', 'brokenFeed', JOB_FOR_CUT_PROXY.sentence),
 ];

@@ -1,4 +1,4 @@
-/** The service millrace.fleet.v1.JobFeed: sends jobs to a proxy, and gives back those that it does not pass on. */
+/** The service millrace.fleet.v1.JobFeed: sends jobs to a proxy, and gives back those that it has certainly not passed on. */
 
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -89,6 +89,7 @@ class FeedSession {
   #nextBytes = 0;
   #unsentBytes = 0;
   #sentJobs = 0;
+  #receivedJobs = 0;
   #silentSeconds = 0;
   #cancelWatch: Cancel | undefined;
   #isPaused = false;
@@ -118,15 +119,15 @@ class FeedSession {
   #receive({ confirmed, returned, dropped, grants, withdrawn, received }: FeedRequest): void {
     if (this.#isEnded) return;
     this.#silentSeconds = 0;
-    for (const number of confirmed) this.#held.delete(number);
-    this.#giveBack(dropped, true);
+    this.#receivedJobs = received;
+    for (const number of [...confirmed, ...dropped]) this.#held.delete(number);
     this.#giveBack(returned);
     if (this.#context.shuttingDown.aborted) {
       if (this.#held.size === 0) this.#fail(CLOSING);
       return;
     }
     for (const grant of grants) this.#grant(grant);
-    for (const id of withdrawn) this.#withdraw(id, received);
+    for (const id of withdrawn) this.#withdraw(id);
     // The contract calls the number of a query `question`.
     for (const { offer, question: query } of grants) if (query > 0) void this.#answer(this.#offers.get(offer), query);
   }
@@ -171,14 +172,13 @@ class FeedSession {
     else this.#say({ offer: offer.id, question: query, code: 0, problem: '' });
   }
 
-  #withdraw(id: number, received: number): void {
+  #withdraw(id: number): void {
     const offer = this.#offers.get(id);
     if (offer === undefined) return;
     this.#offers.delete(id);
     offer.registration.end(true);
     offer.isWithdrawn = true;
-    if (received < this.#sentJobs)
-      this.#giveBack(this.#held.entries().flatMap(([number, held]) => (number > received && held.offer === offer ? [number] : [])));
+    this.#giveBackUnread(offer);
     // A closed demand gives back what is being activated, but does not say when that is done.
     this.#returns.add(
       offer.type,
@@ -207,11 +207,18 @@ class FeedSession {
     return true;
   }
 
-  #giveBack(numbers: readonly number[], isDropped = false): void {
+  /** The proxy passes no job on that it reads after the end of its offer. Without `offer`, all offers have ended. */
+  #giveBackUnread(offer?: Offer): void {
+    if (this.#receivedJobs >= this.#sentJobs) return;
+    const unread = this.#held.entries().filter(([number, held]) => number > this.#receivedJobs && held.offer === (offer ?? held.offer));
+    this.#giveBack(unread.map(([number]) => number));
+  }
+
+  #giveBack(numbers: readonly number[]): void {
     for (const number of numbers) {
       const held = this.#held.get(number);
       this.#held.delete(number);
-      if (held !== undefined) this.#returns.add(held.offer.type, held.source.giveBack([held.job], isDropped));
+      if (held !== undefined) this.#returns.add(held.offer.type, held.source.giveBack([held.job]));
     }
   }
 
@@ -220,7 +227,7 @@ class FeedSession {
       this.#cancelWatch = undefined;
       if (this.#held.size === 0) return;
       if (++this.#silentSeconds < SILENT_SECONDS_MAX) this.#watch();
-      else this.#fail(refuse(status.UNAVAILABLE, `the proxy was silent for ${SILENT_SECONDS_MAX} s, so its jobs were given back`));
+      else this.#fail(refuse(status.UNAVAILABLE, `the proxy was silent for ${SILENT_SECONDS_MAX} s while it held jobs`));
     });
   }
 
@@ -291,7 +298,8 @@ class FeedSession {
     this.#idle.stop();
     this.#cancelWatch?.();
     this.#closeOffers();
-    this.#giveBack(this.#held.entries().map(([number]) => number));
+    // Unless the proxy has ended the stream itself, any of its jobs may be running at a worker, and so keeps its lease.
+    if (code === status.OK) this.#giveBackUnread();
     metrics.open.jobStreams--;
     metrics.method('Feed').ended(code, clock.monotonicMs() - this.#startedMs);
     return true;

@@ -31,8 +31,6 @@ export class PushStream {
   readonly #demand: SharedDemand;
   readonly #unsent = new TransientMap<LeasedJob, JobSource>();
   readonly #registration: Registration;
-  /** Jobs whose receipt is awaited. A client that cancels first drops them. */
-  readonly #unread = new Map<LeasedJob, JobSource>();
   readonly #watch: ReceiptWatch;
   readonly #startedMs: number;
   #unsentBytes = 0;
@@ -72,22 +70,8 @@ export class PushStream {
     this.#context.metrics.jobs.pushed += jobs.length;
     this.#context.workers.deliveries.sent(this.#registration.recipient, source, jobs);
     for (const job of jobs) this.#write(source, job, source.bytesOf(job));
-    const received = (): void => {
-      this.#read(jobs);
-      this.#watch.received();
-    };
-    if (this.#call.whenRead?.(received) !== true) return true;
-    for (const job of jobs) this.#unread.set(job, source);
-    this.#watch.requested();
+    if (this.#call.whenRead?.(() => this.#watch.received()) === true) this.#watch.requested();
     return true;
-  }
-
-  #read(jobs: readonly LeasedJob[]): void {
-    for (const job of jobs) {
-      const source = this.#unread.get(job);
-      this.#unread.delete(job);
-      if (this.#unsent.get(job) === undefined) source?.passedOn([job]);
-    }
   }
 
   #write(source: JobSource, job: LeasedJob, bytes: Buffer): void {
@@ -96,7 +80,7 @@ export class PushStream {
     this.#call.write(bytes, (error: Error | null | undefined) => {
       if (error !== null && error !== undefined) return;
       this.#unsent.delete(job);
-      if (!this.#unread.has(job)) source.passedOn([job]);
+      source.passedOn([job]);
       this.#unsentBytes -= bytes.length;
       this.#toRequest++;
       this.#requestMore();
@@ -118,18 +102,15 @@ export class PushStream {
   #fail(refusal: Refusal): void {
     if (this.#ended) return;
     this.#end(refusal.code);
-    // The client reads them before the end, and their receipts would come too late.
-    this.#read([...this.#unread.keys()]);
     this.#call.emit('error', grpcError(refusal));
   }
 
   #cancelled(): void {
     if (!this.#ended) this.#end(status.CANCELLED);
-    for (const [job, source] of new Map([...this.#unsent.entries(), ...this.#unread])) {
-      const wasSent = this.#unsent.get(job) === undefined;
+    // A job that was sent keeps its lease, because the client may have started it.
+    for (const [job, source] of this.#unsent.entries()) {
       this.#unsent.delete(job);
-      this.#unread.delete(job);
-      void source.giveBack([job], wasSent);
+      void source.giveBack([job]);
     }
   }
 

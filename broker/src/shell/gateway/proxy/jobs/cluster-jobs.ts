@@ -8,12 +8,12 @@ export interface RelayedJob {
   /** An encoded `gateway_protocol.ActivatedJob`, with the keys that clients see. */
   readonly bytes: Buffer;
   readonly priority: number;
-  /** Whether the cluster has taken it back, so that it must not go to a worker. */
+  /** Whether the cluster may have taken it back, so that it must not go to a worker. */
   readonly isLost: boolean;
-  /** It has reached a worker, and stays leased if this proxy dies. */
+  /** It was sent to a worker. */
   confirm(): void;
   /** See `JobSource.giveBack`. */
-  giveBack(isDropped?: boolean): void;
+  giveBack(): void;
 }
 
 /** Gets what a cluster says about an offer. Nothing is called during a call of the offer, or after its end. */

@@ -60,7 +60,7 @@ export class Feeds implements ClusterJobs {
   }
 }
 
-/** One stream. When it ends, the cluster takes back all jobs that are not confirmed. */
+/** One stream. If it breaks, the jobs that were not given back keep their leases. */
 class Feed {
   readonly ended: Promise<void>;
   takesOffers = true;
@@ -113,10 +113,9 @@ class Feed {
     this.#soon().confirmed.push(number);
   }
 
-  giveBack(number: number, isDropped: boolean): void {
+  giveBack(number: number): void {
     this.#heldJobs--;
     this.#now().returned.push(number);
-    if (isDropped) this.#now().dropped.push(number);
   }
 
   close(): Promise<void> {
@@ -247,8 +246,8 @@ class FedJob implements RelayedJob {
     this.#isSettled = true;
   }
 
-  giveBack(isDropped = false): void {
-    if (!this.#isSettled) this.#feed.giveBack(this.#number, isDropped);
+  giveBack(): void {
+    if (!this.#isSettled) this.#feed.giveBack(this.#number);
     this.#isSettled = true;
   }
 }

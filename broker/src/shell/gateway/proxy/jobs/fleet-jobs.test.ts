@@ -157,7 +157,7 @@ test('a waiting poll includes clusters that join or return', async () => {
   expect((await settle(second)).jobs.map(({ key }) => clusterOfKey(key))).toEqual([0]);
 });
 
-test('a cluster takes back what a dead proxy has not passed on, and only that', async () => {
+test('the jobs of a dead proxy keep their leases, because they may have reached a worker', async () => {
   const { cluster, poll, settle, run } = openJobFleet(1);
   cluster(0).add(3);
   await settle(poll(1));
@@ -166,7 +166,20 @@ test('a cluster takes back what a dead proxy has not passed on, and only that', 
   expect(cluster(0).waiting).toEqual([]);
   cluster(0).isCut = true;
   await run(6_000);
-  expect([[...cluster(0).leased], cluster(0).waiting.toSorted()]).toEqual([[1], [2, 3]]);
+  expect([[...cluster(0).leased], cluster(0).waiting.toSorted()]).toEqual([[1, 2, 3], []]);
+});
+
+test('a proxy that stops leaves no job leased that was on its way to it', async () => {
+  const { cluster, poll, settle, run, jobs } = openJobFleet(1);
+  cluster(0).latencyMs = 20;
+  void poll(1, { waitMs: 10_000 });
+  await run(100);
+  cluster(0).add(1);
+  await run(5);
+  expect(cluster(0).leased.size).toBe(1);
+  await settle(jobs.close());
+  await run(1_000);
+  expect(cluster(0).waiting).toEqual([1]);
 });
 
 test('a proxy that stops confirms what it has passed on', async () => {

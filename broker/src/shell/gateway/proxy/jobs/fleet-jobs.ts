@@ -72,9 +72,9 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
     for (const job of jobs) job.confirm();
   }
 
-  giveBack(jobs: readonly RelayedJob[], isDropped = false): Promise<void> {
+  giveBack(jobs: readonly RelayedJob[]): Promise<void> {
     this.#parts.metrics.jobs.givenBack += jobs.length;
-    for (const job of jobs) job.giveBack(isDropped);
+    for (const job of jobs) job.giveBack();
     return Promise.resolve();
   }
 

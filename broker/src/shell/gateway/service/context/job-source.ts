@@ -47,11 +47,8 @@ export interface Reach {
 export interface JobTarget<Job = LeasedJob> {
   readonly reach?: Reach;
   openDemand(subscription: SourceSubscription<Job>): JobDemand;
-  /**
-   * The jobs did not reach their worker. Their retries stay as they are. Resolves when it is done or has failed. `isDropped`: they
-   * were sent, and the worker has vanished. One of them may have killed it, so the rules of fenced attempts count a lost lease.
-   */
-  giveBack(jobs: readonly Job[], isDropped?: boolean): Promise<void>;
+  /** The jobs have certainly not reached their worker. Their retries stay as they are. Resolves when it is done or has failed. */
+  giveBack(jobs: readonly Job[]): Promise<void>;
 }
 
 /** Each job that `deliver` accepts must end in {@link passedOn} or {@link giveBack}. */
@@ -62,7 +59,7 @@ export interface JobSource<Job = LeasedJob> extends JobTarget<Job> {
   /** Returns the job as an encoded `gateway_protocol.ActivatedJob`. */
   bytesOf(job: Job): Buffer;
   detailsOf(job: Job): JobDetails;
-  /** The jobs have reached their worker, as far as its protocol can tell. They stay leased if this gateway dies. */
+  /** The jobs may have reached their worker, so they keep their leases. */
   passedOn(jobs: readonly Job[]): void;
 }
 

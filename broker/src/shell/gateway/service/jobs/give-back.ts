@@ -6,9 +6,9 @@ import type { CommandRpc } from '../context/command-rpc.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec, type Message, OUTCOME } from '../requests/command-codec.ts';
 
-type GiveBack = OfJob & { readonly deadline?: number; readonly isLost?: boolean; readonly lacksRoom?: boolean };
+type GiveBack = OfJob & { readonly deadline?: number; readonly lacksRoom?: boolean };
 
-/** With `deadline`, only the lease that ends then is given back, and not a later one of another worker. `isLost` counts it. */
+/** With `deadline`, only the lease that ends then is given back, and not a later one of another worker. */
 export const giveBackJob: CommandRpc<GiveBack, object> = {
   name: 'GiveBackJob',
   operation: operations.giveBackJob,
@@ -17,7 +17,6 @@ export const giveBackJob: CommandRpc<GiveBack, object> = {
   prepare: (request) =>
     jobCommand(request, 'YIELD', {
       deadline: request.deadline ?? -1,
-      lostLeases: request.isLost === true ? 1 : 0,
       retryBackoff: request.lacksRoom === true ? ROOM_PAUSE_MS : 0,
     }),
   respond: () => ({}),

@@ -91,14 +91,11 @@ class PartitionSource implements JobSource<ActivatedJob> {
   }
 
   /** A job that cannot be given back needs nothing: its instance has ended, or its lease has. */
-  giveBack(jobs: readonly ActivatedJob[], isDropped = false): Promise<void> {
+  giveBack(jobs: readonly ActivatedJob[]): Promise<void> {
     this.#context.metrics.jobs.givenBack += jobs.length;
     return new Promise((resolve) => {
       const batch = new CommandBatch<object>(jobs.length, this.#context, {}, () => resolve());
-      for (const job of jobs) {
-        const { deadline, lostLeasesMax } = job.value;
-        batch.add(giveBackJob, { jobKey: this.keyOf(job), deadline, isLost: isDropped && lostLeasesMax >= 0 });
-      }
+      for (const job of jobs) batch.add(giveBackJob, { jobKey: this.keyOf(job), deadline: job.value.deadline });
     });
   }
 }
