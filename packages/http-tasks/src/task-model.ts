@@ -62,7 +62,7 @@ export class TaskModel {
       if (name === undefined) continue;
       const remedy =
         this.#report === undefined
-          ? "only a BPMN task that maps 'url' can use secrets, and only with brokers as new as this worker"
+          ? 'only a BPMN task can use secrets, and only with brokers as new as this worker'
           : `if it is meant, write {{secrets.${name}}} as a text in the mapping of '${input}', outside of functions and of an if whose other branch is a variable. If not, remove it from the variable`;
       throw new CallError(
         'SECRET_NOT_ALLOWED',

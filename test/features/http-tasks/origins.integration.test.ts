@@ -14,6 +14,8 @@ interface Case {
   readonly inputs: Readonly<Record<string, string>>;
   readonly variables?: Record<string, unknown>;
   readonly type?: string;
+  /** The URL is a variable of the process, and no input. */
+  readonly inheritsUrl?: boolean;
 }
 
 /** Returns a function that runs one task. It resolves with the request, or with the message of the failure if none was sent. */
@@ -30,9 +32,9 @@ async function start(): Promise<(one: Case) => Promise<Seen | string | undefined
   };
   const running = broker.worker({ log: silentLogger }).task(httpJobType, observed).task('custom', observed).run();
   onTestFinished(async () => void (await running.drain()));
-  return async ({ inputs, variables = {}, type = httpJobType }) => {
+  return async ({ inputs, variables = {}, type = httpJobType, inheritsUrl = false }) => {
     ended = Promise.withResolvers();
-    const mappings = Object.entries({ url: 'SERVER', ...inputs }).map(([target, source]) =>
+    const mappings = Object.entries({ ...(!inheritsUrl && { url: 'SERVER' }), ...inputs }).map(([target, source]) =>
       tag('zeebe:input', { source: source.replace('SERVER', server.url), target }),
     );
     const parts = extended(tag('zeebe:taskDefinition', { type }), tag('zeebe:ioMapping', {}, mappings.join('')));
@@ -40,7 +42,10 @@ async function start(): Promise<(one: Case) => Promise<Seen | string | undefined
     await broker.client.deploy({ name: 'a.bpmn', content });
     const count = server.seen.length;
     const processId = /process id="([^"]+)"/.exec(content)?.[1] ?? '';
-    await broker.client.createInstance({ processId, variables: { base: server.url, ...variables } });
+    await broker.client.createInstance({
+      processId,
+      variables: { base: server.url, ...(inheritsUrl && { url: server.url }), ...variables },
+    });
     const message = await ended.promise;
     return server.seen[count] ?? message;
   };
@@ -102,6 +107,9 @@ test('a variable of the process is an input only if the task maps it', { timeout
       expect(await run({ inputs: name === 'body' ? { method: 'POST' } : {}, variables: { [name]: value }, type })).toContain(
         `add an input with the target '${name}', and the source =${name}`,
       );
+  const inherited = { type: 'custom', inheritsUrl: true, inputs: { method: 'POST' } };
+  expect(await run({ ...inherited, variables: { body: 'a letter' } })).toContain("add an input with the target 'body'");
+  expect(await run(inherited)).toMatchObject({ method: 'POST' });
   const variables = { body: 'a letter' };
   expect(await run({ inputs: {}, variables })).toMatchObject({ method: 'GET', body: '' });
   expect(await run(post('=null', variables))).toMatchObject({ method: 'POST', body: '' });

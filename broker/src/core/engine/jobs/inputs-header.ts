@@ -11,16 +11,22 @@ import { INPUTS_HEADER } from './job-headers.ts';
 type Job = Value<'JOB'>;
 
 /**
- * Adds the header to the job of an element. The HTTP worker can serve any job type, so a task with a `url` of its own counts, too,
+ * Adds the header to the job of an element. The HTTP worker can serve any job type, so a task that sees a `url` counts, too,
  * if its worker is one with fenced attempts. Those of Zeebe get the headers that they expect.
  */
 export function withInputs(headers: Job['customHeaders'], p: Processing, job: Job, isFenced: boolean): Job['customHeaders'] {
   const { variables } = p.state;
-  if (job.type !== HTTP_JOB_TYPE && !(isFenced && variables.get(job.elementInstanceKey, 'url') !== undefined)) return headers;
+  if (job.type !== HTTP_JOB_TYPE && !(isFenced && seesUrl(p, job))) return headers;
   const local = [...variables.of(job.elementInstanceKey).keys()];
   const mappings = p.models.element(job.processDefinitionKey, job.elementId).inputs.map((one) => [one.target, sourceOf(one)] as const);
   const hasSecrets = mappings.some(([, source]) => source.includes('secrets.'));
   return { ...headers, [INPUTS_HEADER]: JSON.stringify({ local, mappings: hasSecrets ? mappings : [] }) };
+}
+
+function seesUrl({ state: { elements, variables } }: Processing, job: Job): boolean {
+  for (let scope = elements.get(job.elementInstanceKey); scope !== undefined; scope = elements.get(scope.flowScopeKey))
+    if (variables.get(scope.key, 'url') !== undefined) return true;
+  return false;
 }
 
 function sourceOf({ source, variable }: Mapping): string {
