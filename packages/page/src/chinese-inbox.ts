@@ -24,5 +24,6 @@ export const chineseInbox = {
   'The inbox needs to know who you are.': '待办需要知道您是谁。',
   'Start the broker with --access, and give people the permission “tasks”.': '请用 --access 启动 Broker，并授予用户“tasks”权限。',
   'Its instance is suspended. The task can be completed when that is resumed.': '其实例已挂起。恢复后才能完成此任务。',
-  'This page cannot store files, so {fields} is switched off.': '此页面无法保存文件，因此 {fields} 已停用。',
+  'The files have {size} kB, and a form can store {max} kB. Choose smaller files.':
+    '文件共 {size} kB，而表单最多可保存 {max} kB。请选择较小的文件。',
 } as const;

@@ -93,12 +93,17 @@ test('values that nobody has edited stay as they are, and typed numbers keep the
   });
 });
 
-test('a file picker is switched off, and keeps the document that the process has', async () => {
-  const { page, result } = await openForm([field('filepicker', 'scan', { validate: { required: true } })], '{"scan":[{"documentId":"7"}]}');
-  await page.getByText('This page cannot store files, so scan is switched off.').waitFor();
-  expect(await page.getByRole('button', { name: 'Browse' }).isDisabled()).toBe(true);
+test('a file picker stores small files in its variable, refuses large ones, and keeps what the process has', async () => {
+  const pickers = ['scan', 'receipts'].map((key) => field('filepicker', key, { multiple: true, validate: { required: true } }));
+  const { page, result } = await openForm(pickers, '{"scan":[{"documentId":"7"}]}');
+  const choose = (buffer: Buffer) => page.getByLabel('receipts').setInputFiles({ name: '$&.pdf', mimeType: 'application/pdf', buffer });
+  await choose(Buffer.alloc(1_000_001));
   await complete(page);
-  expect(await result()).toEqual({ scan: '[{"documentId":"7"}]' });
+  await page.getByText('Choose smaller files.').waitFor();
+  await choose(Buffer.from([0, 255, 7]));
+  await complete(page);
+  const receipts = '[{"fileName":"$&.pdf","contentType":"application/pdf","size":3,"content":"AP8H"}]';
+  expect(await result()).toEqual({ scan: '[{"documentId":"7"}]', receipts });
 });
 
 test('expressions, conditions and texts have the values that they have in a process', async () => {

@@ -95,6 +95,13 @@ test('each group lands in its inbox, completes its tasks, and cannot open those 
   for (const text of ['Nordwind', '<sealed for "mira">']) await lea.getByText(text).waitFor();
   expect(await lea.locator('body').textContent()).not.toContain('ORD-');
   expect(await findBarriers(lea)).toEqual([]);
+  const ada = createClient({ address: operator.gatewayAddress, auth: { kind: 'basic', username: 'ada', password: 'secret' }, env: {} });
+  onTestFinished(() => ada.close());
+  await ada.api.suspendProcess({ processId: 'legal' });
+  await lea.getByRole('link', { name: /CON-7.*suspended/ }).waitFor();
+  await lea.getByText('Its instance is suspended.').waitFor();
+  for (const name of ['Claim', 'Complete']) expect(await lea.getByRole('button', { name }).isDisabled()).toBe(true);
+  await ada.api.resumeProcess({ processId: 'legal' });
   await lea.getByRole('button', { name: 'Complete' }).click();
   await lea.getByText('Nothing waits for your groups.').waitFor();
 
@@ -104,8 +111,6 @@ test('each group lands in its inbox, completes its tasks, and cannot open those 
   await sam.getByRole('button', { name: 'Complete' }).click();
   await sam.getByText('You completed ORD-101 · Approve the order.').waitFor();
   for (const name of ['My groups 32', 'Mine 0']) await sam.getByRole('link', { name }).waitFor();
-  const ada = createClient({ address: operator.gatewayAddress, auth: { kind: 'basic', username: 'ada', password: 'secret' }, env: {} });
-  onTestFinished(() => ada.close());
   const results: unknown[] = [];
   for await (const { processInstanceKey } of ada.instances.search({ filter: { businessId: 'ORD-101' } }))
     results.push(await ada.result(processInstanceKey));

@@ -57,7 +57,7 @@ function Holder({ task, member }: { readonly task: Task; readonly member: Member
     <div class="holder">
       <span role="status">{assignee === null ? t('Open to {people}', { people: candidates || t('everybody') }) : holder}</span>
       {(assignee === null || (isMine && candidates !== '')) && (
-        <ActionButton allowed={mayWorkOn(task)} disabled={isSending} onClick={change}>
+        <ActionButton allowed={mayWorkOn(task)} disabled={isSending || task.isSuspended === true} onClick={change}>
           {t(isMine ? 'Unclaim' : 'Claim')}
         </ActionButton>
       )}
@@ -93,9 +93,10 @@ export function OneTask({ userTaskKey, member, onCompleted }: OneTaskProps): JSX
         {task.businessId !== null && <span class="what">{nameOf(task)}</span>}
         <Origin task={task} />
       </div>
+      {task.isSuspended && <p class="warning">{t('Its instance is suspended. The task can be completed when that is resumed.')}</p>}
       <Holder task={task} member={member} />
       {(task.assignee ?? member.name) === member.name && mayWorkOn(task) && (
-        <TaskForm task={task} onCompleted={finish} Formless={Confirmation} />
+        <TaskForm task={task} isSuspended={task.isSuspended === true} onCompleted={finish} Formless={Confirmation} />
       )}
     </article>
   );

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { brokerNowMs } from '../broker-clock.ts';
+import { StateWord } from '../parts/state.tsx';
 import { withTenants } from '../tenants.ts';
 import { age, clock, duration, t } from '../words.ts';
 import type { Task } from './tasks.ts';
@@ -13,7 +14,9 @@ export function nameOf({ name, elementId }: Task): string {
   return name ?? elementId;
 }
 
-export function Due({ task: { dueDate } }: { readonly task: Task }): JSX.Element | null {
+/** A suspended task says so in place of its due date, because nobody can meet that. */
+export function Due({ task: { dueDate, isSuspended } }: { readonly task: Task }): JSX.Element | null {
+  if (isSuspended) return <StateWord state="suspended" />;
   if (dueDate === null) return null;
   const leftMs = Date.parse(dueDate) - brokerNowMs();
   return (

@@ -3,7 +3,7 @@ import { type Filter, type Item, read, searchUserTasks } from '../api.ts';
 import { OPEN_TASK } from '../open-task.ts';
 import { UNKNOWN } from '../person.ts';
 
-export type Task = Item<'userTasks'> & { readonly businessId: string | null };
+export type Task = Item<'userTasks'> & { readonly businessId: string | null; readonly isSuspended?: true };
 
 export interface Member {
   readonly name: string;

@@ -45,17 +45,11 @@ export function withOptionalEnvelopes(schema: object, variables: Members): objec
   }) as object;
 }
 
-/** The form with its file pickers switched off, and their labels. The broker stores no files, so a chosen one would be lost. */
-export function withoutFilePickers(schema: object, variables: Members): { readonly schema: object; readonly pickers: readonly string[] } {
-  const pickers: string[] = [];
-  const changed = JSON.parse(JSON.stringify(schema), (_name, part: unknown) => {
-    if (!isObject(part) || part['type'] !== 'filepicker') return part;
-    const key = String(part['key']);
-    pickers.push(typeof part['label'] === 'string' ? part['label'] : key);
-    // A required file that the process has not got yet keeps the task from being completed without it.
-    return { ...part, readonly: true, ...(!isBlank(variables[key]) && { validate: {} }) };
-  }) as object;
-  return { schema: changed, pickers };
+/** The form, in which a file picker may stay empty if its variable has a value. The library cannot show that value. */
+export function withOptionalPickers(schema: object, variables: Members): object {
+  return JSON.parse(JSON.stringify(schema), (_name, part: unknown) =>
+    isObject(part) && part['type'] === 'filepicker' && !isBlank(variables[String(part['key'])]) ? { ...part, validate: {} } : part,
+  ) as object;
 }
 
 function withCopies(value: unknown): unknown {

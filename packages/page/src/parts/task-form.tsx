@@ -6,13 +6,14 @@ import { type FormVariables, formOf, type Item, variablesOf } from '../api.ts';
 import { connection } from '../connection.ts';
 import { t } from '../words.ts';
 import { ActionButton } from './action-button.tsx';
+import { withFiles } from './form-files.ts';
 import {
   envelopesIn,
   formVariables,
   openingVariables,
   PartOfEnvelope,
   withOptionalEnvelopes,
-  withoutFilePickers,
+  withOptionalPickers,
 } from './form-variables.ts';
 import { labelled } from './json.tsx';
 import { StoredValues } from './unedited-values.ts';
@@ -25,6 +26,8 @@ interface FormAnswer {
   readonly data: Variables;
   /** Messages by the id of the field. */
   readonly errors: Readonly<Record<string, unknown>>;
+  /** By the id that `data` has in their place. */
+  readonly files: ReadonlyMap<string, readonly File[]>;
 }
 
 /** What the page needs of the form library. */
@@ -40,7 +43,7 @@ interface DeployedFormProps {
   readonly schema: object;
   readonly data: FormVariables;
   readonly isSending: boolean;
-  complete(json: string): void;
+  complete(json: string | Promise<string>): void;
 }
 
 /** Names the sealed and stored values of which the form speaks. */
@@ -67,7 +70,7 @@ function DeployedForm({ schema: deployed, data: { json, shared }, isSending, com
   const [form, setForm] = useState<Form>();
   const [partOf, setPartOf] = useState<string>();
   const values = useMemo(() => new StoredValues(deployed, json), [deployed]);
-  const { schema, pickers } = useMemo(() => withoutFilePickers(deployed, values.shown), [deployed]);
+  const schema = useMemo(() => withOptionalPickers(deployed, values.shown), [deployed]);
   useEffect(() => {
     let opened: Form | undefined;
     let isOver = false;
@@ -87,11 +90,11 @@ function DeployedForm({ schema: deployed, data: { json, shared }, isSending, com
         now = changed;
       });
       // Some forms have a button of their own that sends them.
-      opened.on('submit', ({ data: given, errors }) => {
+      opened.on('submit', ({ data: given, errors, files }) => {
         setPartOf(undefined);
         if (Object.keys(errors).length > 0) return void requestAnimationFrame(() => showFirstError(element));
         try {
-          complete(values.toJson(formVariables(given, before, now), now, untouched ?? now, shared));
+          complete(withFiles(values.toJson(formVariables(given, before, now), now, untouched ?? now, shared), files));
         } catch (error) {
           if (!(error instanceof PartOfEnvelope)) throw error;
           setPartOf(error.variable);
@@ -108,9 +111,6 @@ function DeployedForm({ schema: deployed, data: { json, shared }, isSending, com
   return (
     <>
       <Unreadable schema={schema} variables={values.shown} />
-      {pickers.length > 0 && (
-        <p class="warning">{t('This page cannot store files, so {fields} is switched off.', { fields: pickers.join(t(', ')) })}</p>
-      )}
       <div ref={container} class="deployed-form" />
       {partOf !== undefined && (
         <p class="bad" role="alert">
@@ -176,10 +176,11 @@ export function TaskForm({ task: { userTaskKey }, isSuspended = false, onComplet
       .then(([schema, data]) => setForm((before) => before ?? { schema, data }))
       .catch((error: unknown) => setProblem(String((error as Error).message)));
   }, [userTaskKey, isLost]);
-  const complete = (json: string): void => {
+  const complete = (json: string | Promise<string>): void => {
     setSending(true);
     setProblem(undefined);
-    completeUserTask(userTaskKey, json)
+    Promise.resolve(json)
+      .then((variables) => completeUserTask(userTaskKey, variables))
       .then(onCompleted)
       .catch((error: unknown) => setProblem(String((error as Error).message)))
       .finally(() => setSending(false));

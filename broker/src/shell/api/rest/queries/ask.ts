@@ -189,8 +189,8 @@ function writePage<C extends CollectionName>(
   return writeJson({ items, page: { totalItems, hasMoreTotalItems, startCursor, endCursor } });
 }
 
-/** Members of ours in Camunda's answers. They are left out while they are null. */
-const OPTIONAL: ReadonlySet<string> = new Set(['movedToKey', 'movedFromKey']);
+/** Members of ours in Camunda's answers. They are left out while they are null or false. */
+const OPTIONAL: ReadonlySet<string> = new Set(['movedToKey', 'movedFromKey', 'isSuspended']);
 
 /** Leaves only the named members. */
 export function projected(item: object, names: readonly string[]): Members {

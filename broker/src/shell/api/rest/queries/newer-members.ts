@@ -2,7 +2,7 @@
  * Members that answers have since version 8.10 of the API, and the read model does not keep with the
  * item. Clients of 8.10 fail when one is missing; older clients ignore them.
  */
-import type { CollectionName } from '../../../downstream/read-model/collections.ts';
+import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
 import type { Schema } from '../shape.ts';
 import type { Asker } from './ask.ts';
 
@@ -12,7 +12,8 @@ const businessId = TEXT_OR_NULL;
 /** The members of each collection, with their schemas. */
 export const newerMembers: { readonly [C in CollectionName]?: Readonly<Record<string, Schema>> } = {
   jobs: { businessId },
-  userTasks: { businessId },
+  // `isSuspended` is ours. Whoever may only work on tasks cannot ask for their instances.
+  userTasks: { businessId, isSuspended: { type: 'boolean' } },
   decisionInstances: { businessId },
   batchOperations: { errors: { type: 'array', items: { type: 'object' } } },
   batchOperationItems: { rootProcessInstanceKey: TEXT_OR_NULL },
@@ -37,11 +38,11 @@ export async function withNewerMembers(collection: CollectionName, items: readon
   // Whatever goes wrong belongs to an item.
   if (collection === 'batchOperations') return items.map((item) => ({ ...withKnownType(item, 'batchOperationType'), errors: [] }));
   if (collection === 'batchOperationItems') return items.map((item) => withKnownType(item, 'operationType'));
-  const businessIds = 'businessId' in members ? await businessIdsOf(items, ask) : new Map<unknown, string | null>();
-  const withIds = (items as readonly Members[]).map((item) => ({
-    ...item,
-    businessId: businessIds.get(item['processInstanceKey']) ?? item['businessId'],
-  }));
+  const instances = 'businessId' in members ? await instancesOf(items, ask) : undefined;
+  const withIds = (items as readonly Members[]).map((item) => {
+    const instance = instances?.get(item['processInstanceKey']);
+    return { ...item, businessId: instance?.businessId ?? item['businessId'], isSuspended: instance?.state === 'SUSPENDED' };
+  });
   if (collection === 'decisionInstances') return withIds.map(withoutNullKeys);
   return collection === 'messageSubscriptions' ? await describeSubscriptions(withIds, ask) : withIds;
 }
@@ -58,11 +59,11 @@ function withoutNullKeys(evaluated: Members): Members {
   return { ...evaluated, ...Object.fromEntries(keys.map((name) => [name, evaluated[name] ?? '-1'])) };
 }
 
-async function businessIdsOf(items: readonly object[], ask: Asker): Promise<ReadonlyMap<unknown, string | null>> {
+async function instancesOf(items: readonly object[], ask: Asker): Promise<ReadonlyMap<unknown, Item<'processInstances'>>> {
   const keys = keysOf(items, 'processInstanceKey');
   if (keys.length === 0) return new Map();
   const found = await ask.search('processInstances', { filter: { processInstanceKey: { $in: keys } }, page: { limit: keys.length } });
-  return new Map(found.items.map((instance) => [instance.processInstanceKey, instance.businessId]));
+  return new Map(found.items.map((instance) => [instance.processInstanceKey, instance]));
 }
 
 async function describeSubscriptions(items: readonly Members[], ask: Asker): Promise<readonly Members[]> {
