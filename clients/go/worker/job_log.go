@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"millrace.dev/clients/go/millracepb"
 )
@@ -30,14 +31,14 @@ func (l *jobLog) Handle(ctx context.Context, record slog.Record) error {
 
 func (l *jobLog) send(record slog.Record) {
 	r := l.job.reporter()
-	line := &millracepb.LogLine{Level: millracepb.LogLevel_LOG_LEVEL_INFO}
+	line := logLine{level: millracepb.LogLevel_LOG_LEVEL_INFO, written: time.Now()}
 	switch {
 	case r == nil || record.Level < slog.LevelInfo:
 		return
 	case record.Level >= slog.LevelError:
-		line.Level = millracepb.LogLevel_LOG_LEVEL_ERROR
+		line.level = millracepb.LogLevel_LOG_LEVEL_ERROR
 	case record.Level >= slog.LevelWarn:
-		line.Level = millracepb.LogLevel_LOG_LEVEL_WARN
+		line.level = millracepb.LogLevel_LOG_LEVEL_WARN
 	case l.job.isReplaying():
 		return
 	}
@@ -45,8 +46,8 @@ func (l *jobLog) send(record slog.Record) {
 	for field := range record.Attrs {
 		text += l.fieldText(field)
 	}
-	line.Message = l.job.held.lineText(text)
-	r.change(func(next *millracepb.ReportProgressRequest) { next.Lines = append(next.Lines, line) })
+	line.message = l.job.held.lineText(text)
+	r.change(func() { r.lines = append(r.lines, line) })
 }
 
 func (l *jobLog) WithAttrs(fields []slog.Attr) slog.Handler {

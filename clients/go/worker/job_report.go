@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -44,8 +43,8 @@ func (j *Job) Report(done, of int64, message string) {
 		})
 		return
 	}
-	r.change(func(next *millracepb.ReportProgressRequest) {
-		next.Progress = &millracepb.JobProgress{Done: done, Total: of, Message: j.held.lineText(message)}
+	r.change(func() {
+		r.progress = &millracepb.JobProgress{Done: done, Total: of, Message: j.held.lineText(message)}
 	})
 }
 
@@ -83,6 +82,12 @@ func (j *Job) isReplaying() bool {
 
 func cutText(text string) string { return fmt.Sprintf("%.*s", textMax, validText(text)) }
 
+type logLine struct {
+	level   millracepb.LogLevel
+	message string
+	written time.Time
+}
+
 // A reporter collects what a handler says, and sends it.
 type reporter struct {
 	held *heldJob
@@ -91,22 +96,23 @@ type reporter struct {
 	warnOnce sync.Once
 
 	mu sync.Mutex
-	// next has the progress and the lines that the broker has not confirmed.
-	next millracepb.ReportProgressRequest
-	// first lines precede those of next. The broker knows of confirmed of them, and the others were dropped.
+	// The broker has not confirmed progress and lines.
+	progress *millracepb.JobProgress
+	lines    []logLine
+	// first lines precede those. The broker knows of confirmed of them, and the others were dropped.
 	first, confirmed uint32
 	// isDue: a timer is set, or its call is under way. isOff: the broker takes no reports.
 	isDue, isOff bool
 }
 
-func (r *reporter) change(apply func(next *millracepb.ReportProgressRequest)) {
+func (r *reporter) change(apply func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.isOff {
 		return
 	}
-	apply(&r.next)
-	if len(r.next.Lines) > linesMax {
+	apply()
+	if len(r.lines) > linesMax {
 		r.forget(nil, r.first+1)
 	}
 	if !r.isDue {
@@ -116,18 +122,18 @@ func (r *reporter) change(apply func(next *millracepb.ReportProgressRequest)) {
 }
 
 func (r *reporter) hasNews() bool {
-	return !r.isOff && (r.next.Progress != nil || len(r.next.Lines) > 0) && r.held.session.commands.Err() == nil
+	return !r.isOff && (r.progress != nil || len(r.lines) > 0) && r.held.session.commands.Err() == nil
 }
 
-func (r *reporter) end() uint32 { return r.first + uint32(len(r.next.Lines)) }
+func (r *reporter) end() uint32 { return r.first + uint32(len(r.lines)) }
 
 // forget drops this progress, and the lines before number end.
 func (r *reporter) forget(progress *millracepb.JobProgress, end uint32) {
-	if r.next.Progress == progress {
-		r.next.Progress = nil
+	if r.progress == progress {
+		r.progress = nil
 	}
 	if end > r.first {
-		r.next.Lines, r.first = r.next.Lines[end-r.first:], end
+		r.lines, r.first = r.lines[end-r.first:], end
 	}
 }
 
@@ -155,7 +161,7 @@ func (r *reporter) flush() {
 	if err != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.forget(r.next.Progress, r.end())
+		r.forget(r.progress, r.end())
 	}
 }
 
@@ -184,9 +190,12 @@ func (r *reporter) send(ctx context.Context) error {
 
 // call gives up the lock while it waits. Its lines stay until the broker has them, which knows them by the offset.
 func (r *reporter) call(ctx context.Context) error {
-	lines := slices.Clone(r.next.Lines[:min(len(r.next.Lines), linesPerCallMax)])
-	request := &millracepb.ReportProgressRequest{Progress: r.next.Progress, Lines: lines, DroppedLines: r.first - r.confirmed, Offset: new(r.confirmed)}
-	progress, end := r.next.Progress, r.first+uint32(len(lines))
+	var lines []*millracepb.LogLine
+	for _, line := range r.lines[:min(len(r.lines), linesPerCallMax)] {
+		lines = append(lines, &millracepb.LogLine{Level: line.level, Message: line.message, AgeMs: new(time.Since(line.written).Milliseconds())})
+	}
+	request := &millracepb.ReportProgressRequest{Progress: r.progress, Lines: lines, DroppedLines: r.first - r.confirmed, Offset: new(r.confirmed)}
+	progress, end := r.progress, r.first+uint32(len(lines))
 	r.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()

@@ -90,6 +90,7 @@ const progress: Scenario = {
       ['the progress while the step runs', early, { done: 1, total: 2, message: 'begun' }],
       ['the last progress', job.journal.progress?.message, 'ended'],
       ['the log', job.journal.lines, ['begun', 'ended']],
+      ['whether a line that has waited has an age', (job.journal.lineAgesMs[0] ?? 0) > 0, true],
     ];
   }),
 };

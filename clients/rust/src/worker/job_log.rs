@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 use tracing::{debug, error, info, warn};
 
@@ -49,10 +49,26 @@ pub(super) struct JobLog {
     call: tokio::sync::Mutex<()>,
 }
 
+struct Line {
+    level: wire::LogLevel,
+    message: String,
+    written: Instant,
+}
+
+impl Line {
+    fn to_wire(&self) -> wire::LogLine {
+        wire::LogLine {
+            level: self.level.into(),
+            message: self.message.clone(),
+            age_ms: self.written.elapsed().as_millis().try_into().ok(),
+        }
+    }
+}
+
 #[derive(Default)]
 struct Unsent {
     progress: Option<wire::JobProgress>,
-    lines: VecDeque<wire::LogLine>,
+    lines: VecDeque<Line>,
     /// How many lines precede the waiting ones, and how many of those the broker knows of. The others were dropped.
     first: u64,
     confirmed: u64,
@@ -172,11 +188,7 @@ impl Claim {
             if unsent.lines.len() == LINES_MAX {
                 unsent.forget(None, unsent.first + 1);
             }
-            unsent.lines.push_back(wire::LogLine {
-                level: level.into(),
-                message: cut(&self.coding.redact_line(message)),
-                ..Default::default()
-            });
+            unsent.lines.push_back(Line { level, message: cut(&self.coding.redact_line(message)), written: Instant::now() });
         });
     }
 
@@ -241,7 +253,7 @@ impl Claim {
                 unsent.clear();
                 return Ok(unsent.first);
             };
-            let lines: Vec<_> = unsent.lines.iter().take(LINES_PER_CALL_MAX).cloned().collect();
+            let lines: Vec<_> = unsent.lines.iter().take(LINES_PER_CALL_MAX).map(Line::to_wire).collect();
             let end = unsent.first + lines.len() as u64;
             let dropped_lines = u32::try_from(unsent.first - unsent.confirmed).unwrap_or(u32::MAX);
             let (progress, offset) = (unsent.progress.clone(), u32::try_from(unsent.confirmed).ok());

@@ -16,6 +16,8 @@ export interface RecordedJournal {
   readonly isParked: boolean;
   /** The texts of the job's log. */
   readonly lines: readonly string[];
+  /** How old each of them was when the worker sent it, in milliseconds. */
+  readonly lineAgesMs: readonly number[];
   /** The latest progress. */
   readonly progress: { readonly done: number; readonly total: number; readonly message: string } | undefined;
   /** Moves the clock. Sleeps and time-outs that are due settle. */
@@ -24,6 +26,7 @@ export interface RecordedJournal {
 
 class JobJournal implements RecordedJournal {
   readonly lines: string[] = [];
+  readonly lineAgesMs: number[] = [];
   progress: RecordedJournal['progress'];
   readonly #state: GatewayState;
   readonly #memory: MemoryJournal;
@@ -69,6 +72,7 @@ class JobJournal implements RecordedJournal {
 
   report({ lines, progress }: ReportProgressRequest): object {
     this.lines.push(...lines.map(({ message }) => message));
+    this.lineAgesMs.push(...lines.map(({ ageMs = 0n }) => Number(ageMs)));
     if (progress) this.progress = { done: Number(progress.done), total: Number(progress.total), message: progress.message };
     return {};
   }

@@ -4,6 +4,7 @@ import asyncio
 import itertools
 import logging
 import threading
+import time
 from collections import deque
 from typing import TYPE_CHECKING
 
@@ -47,7 +48,8 @@ class Reporter:
         self._held = held
         self._lock = threading.RLock()
         self._progress: pb.JobProgress | None = None
-        self._lines: deque[pb.LogLine] = deque(maxlen=_LINES_MAX)
+        # Level, text and monotonic time.
+        self._lines: deque[tuple[pb.LogLevel, str, float]] = deque(maxlen=_LINES_MAX)
         # How many lines precede the waiting ones, and how many of those the broker knows of.
         self._first = self._confirmed = 0
         self._failure: str | None = None
@@ -76,7 +78,7 @@ class Reporter:
         kind = serious if level >= logging.WARNING else pb.LOG_LEVEL_INFO
         with self._lock:
             self._first += len(self._lines) == _LINES_MAX
-            self._lines.append(pb.LogLine(level=kind, message=self._sendable(text)))
+            self._lines.append((kind, self._sendable(text), time.monotonic()))
             self._plan()
 
     async def flush(self) -> None:
@@ -142,12 +144,16 @@ class Reporter:
         """Make one call. Lines stay until the broker has them, which knows them by the offset."""
         wire = self._held.wire
         with self._lock:
-            progress = self._progress
+            progress, now = self._progress, time.monotonic()
+            lines = [
+                pb.LogLine(level=level, message=text, age_ms=round((now - written) * 1000))
+                for level, text, written in itertools.islice(self._lines, _LINES_PER_CALL_MAX)
+            ]
             request = pb.ReportProgressRequest(
                 job_key=wire.key,
                 lease_token=wire.jobLeaseToken,
                 progress=progress,
-                lines=itertools.islice(self._lines, _LINES_PER_CALL_MAX),
+                lines=lines,
                 dropped_lines=min(self._first - self._confirmed, _COUNTED_LINES_MAX),
                 offset=self._confirmed if self._confirmed <= _COUNTED_LINES_MAX else None,
             )

@@ -32,9 +32,16 @@ final class Reporter {
   private static final long NUMBER_MAX = (1L << 53) - 1;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+  private record Line(LogLevel level, String message, long writtenNanos) {
+    LogLine toWire() {
+      var ageMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - writtenNanos);
+      return LogLine.newBuilder().setLevel(level).setMessage(message).setAgeMs(ageMs).build();
+    }
+  }
+
   private final Session session;
   private final Held job;
-  private final Deque<LogLine> lines = new ArrayDeque<>();
+  private final Deque<Line> lines = new ArrayDeque<>();
   private JobProgress progress;
 
   /** How many lines precede the waiting ones, and how many of those the broker knows of. */
@@ -82,7 +89,7 @@ final class Reporter {
     if (lines.size() == LINES_MAX) {
       forget(null, first + 1);
     }
-    lines.add(LogLine.newBuilder().setLevel(level).setMessage(cut(message)).build());
+    lines.add(new Line(level, cut(message), System.nanoTime()));
     schedule();
   }
 
@@ -151,7 +158,7 @@ final class Reporter {
       request
           .setJobKey(wire.getKey())
           .setLeaseToken(wire.getJobLeaseToken())
-          .addAllLines(lines.stream().limit(LINES_PER_CALL_MAX).toList())
+          .addAllLines(lines.stream().limit(LINES_PER_CALL_MAX).map(Line::toWire).toList())
           .setDroppedLines((int) (first - confirmed))
           .setOffset((int) confirmed);
       latest = progress;
