@@ -74,3 +74,14 @@ async fn no_job_returns_while_a_poll_or_push_stream_stops() {
     });
     assert_eq!(sent(), 2);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_stream_acknowledges_its_jobs_before_it_closes() {
+    let (_listener, client) = unused_client();
+    let worker = Worker::new(client).handle("lone", |_: Job<()>| async { Ok(()) });
+    let session = Session::new(worker.client, worker.settings, worker.tasks);
+    session.lock().outboxes[0].unacknowledged.insert(1, 7);
+    session.close_streams();
+    let frames: Vec<_> = Requests { session, number: 0, stream: 0 }.map(|request| request.frame).collect().await;
+    assert_eq!(frames, [Some(Request::DeliveryAck(DeliveryAck { subscription: 1, sequence: 7 }))]);
+}
