@@ -10,13 +10,13 @@ use hyper::StatusCode;
 use hyper::body::Bytes;
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client as HttpClient;
-use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use serde::Deserialize;
 use tokio::sync::watch;
 use tonic::Code;
 use tonic::metadata::{Ascii, MetadataValue};
 
+use crate::connector::{Connector, connector};
 use crate::{ClientAuth, Error, TokenOptions};
 
 /// How long before its end a token is replaced; half of its life at most.
@@ -270,14 +270,14 @@ struct Endpoint {
     resource: Option<String>,
     /// The way that was chosen, or has worked.
     client_auth: OnceLock<ClientAuth>,
-    http: HttpClient<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    http: HttpClient<HttpsConnector<Connector>, Full<Bytes>>,
 }
 
 impl Endpoint {
     fn new(config: OAuth, options: TokenOptions) -> Self {
         let builder = HttpsConnectorBuilder::new().with_tls_config(options.tls());
         let client_auth = options.client_auth.map(OnceLock::from).unwrap_or_default();
-        let http = HttpClient::builder(TokioExecutor::new()).build(builder.https_or_http().enable_http1().build());
+        let http = HttpClient::builder(TokioExecutor::new()).build(builder.https_or_http().enable_http1().wrap_connector(connector()));
         Self { config, resource: options.resource, client_auth, http }
     }
 

@@ -36,6 +36,7 @@ mod auth;
 mod client;
 #[cfg(feature = "codec")]
 pub mod codec;
+mod connector;
 pub mod contract;
 mod duration;
 mod environment;
@@ -52,6 +53,7 @@ mod run_result;
 mod standard_form;
 #[cfg(feature = "testing")]
 pub mod testing;
+mod threads;
 mod token_options;
 mod unopened;
 mod worker;

@@ -16,6 +16,7 @@ use tonic::{Code, Request, Status};
 
 use super::unary::Verbatim;
 use crate::Error;
+use crate::connector::connector;
 use crate::random::random_index;
 
 /// The silence after which a gateway is probed, and the deadline of a probe.
@@ -53,6 +54,14 @@ struct State {
     given_up: CancellationToken,
 }
 
+/// A channel that connects with its first call.
+pub(super) fn connect(endpoint: &Endpoint) -> Channel {
+    let mut connector = connector();
+    // The connector divides this among the addresses of a name, so that a silent one leaves time for the next.
+    connector.set_connect_timeout(endpoint.get_connect_timeout());
+    endpoint.connect_with_connector_lazy(connector)
+}
+
 impl Gateway {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("no call panics here")
@@ -67,8 +76,8 @@ impl Gateway {
 impl Gateways {
     pub(super) fn new(endpoints: Vec<Endpoint>) -> Arc<Self> {
         let gateway = |endpoint: Endpoint| Gateway {
-            commands: endpoint.connect_lazy(),
-            streams: endpoint.connect_lazy(),
+            commands: connect(&endpoint),
+            streams: connect(&endpoint),
             endpoint,
             state: Mutex::new(State {
                 probes: None,
@@ -124,7 +133,7 @@ impl Gateways {
         let (gateways, now) = (self.clone(), Instant::now());
         let mut state = self.all[index].lock();
         (state.open_probes, state.probed_at) = (state.open_probes + 1, Some(now));
-        let mut grpc = Grpc::new(state.probes.get_or_insert_with(|| self.all[index].endpoint.connect_lazy()).clone());
+        let mut grpc = Grpc::new(state.probes.get_or_insert_with(|| connect(&self.all[index].endpoint)).clone());
         let check = async move {
             grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
             grpc.unary(Request::new(Bytes::new()), PathAndQuery::from_static("/grpc.health.v1.Health/Check"), Verbatim).await

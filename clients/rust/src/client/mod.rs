@@ -134,8 +134,7 @@ impl ClientBuilder {
                 .map_err(|error| Error::invalid(format!("expected the address of a gateway, but {error}")))?
                 .connect_timeout(CONNECT_TIMEOUT)
                 .http2_keep_alive_interval(keep_alive)
-                .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
-                .tcp_nodelay(true);
+                .keep_alive_timeout(KEEP_ALIVE_TIMEOUT);
             if let Some(config) = tls {
                 endpoint = endpoint.tls_config(config).map_err(|error| Error::invalid(error.to_string()))?;
             }

@@ -12,7 +12,7 @@ use tonic::body::Body;
 use tonic::codegen::{BoxFuture, Service, http};
 use tonic::transport::Channel;
 
-use super::gateways::{Gateways, OpenCall};
+use super::gateways::{Gateways, OpenCall, connect};
 
 #[derive(Debug, Clone)]
 pub(crate) struct Route {
@@ -40,7 +40,7 @@ impl Route {
     /// A new connection, so that all its calls reach the same gateway even behind a load balancer.
     pub(super) async fn pinned(gateways: &Arc<Gateways>) -> Self {
         let index = gateways.choose().await;
-        Self { gateways: gateways.clone(), connection: Connection::Own(index, gateways.get(index).endpoint.connect_lazy()) }
+        Self { gateways: gateways.clone(), connection: Connection::Own(index, connect(&gateways.get(index).endpoint)) }
     }
 
     async fn send(self, request: http::Request<Body>) -> Result<http::Response<Body>, Status> {

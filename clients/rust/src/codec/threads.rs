@@ -1,16 +1,12 @@
-//! The blocking threads of all codecs. Handlers can fill those of their own runtime, which must not hold up other jobs.
+//! Runs the work of codecs in the SDK's own blocking threads.
 
 use std::cell::RefCell;
-use std::sync::LazyLock;
 
-use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::runtime::Handle;
 use tokio::task::JoinError;
 use tokio_util::sync::CancellationToken;
 
-/// Only its blocking pool is used.
-static POOL: LazyLock<Runtime> = LazyLock::new(|| {
-    Builder::new_current_thread().thread_name("millrace-codec").build().expect("a runtime without drivers needs no resource")
-});
+use crate::threads::POOL;
 
 thread_local! {
     /// Canceled when nobody waits for the work of this thread any more.
