@@ -1,4 +1,7 @@
-/** The exporters of a broker, the read model among them. */
+/**
+ * Sets up the exporters of a broker and connects them to its replicas. The history (read model), the database that answers queries, is
+ * written by an exporter too. So this also sets up the answering of queries, and the copying of a history to and from other brokers.
+ */
 
 import { join } from 'node:path';
 import { partitionNumber } from '../../core/protocol/key.ts';
@@ -28,8 +31,9 @@ import type { Retention } from './read-model/retention.ts';
  */
 const SQLITE_CLOSE_MS = 300_000;
 /**
- * Longest call of the history in PostgreSQL, in milliseconds: an upgrade of its tables has many long statements. Each of them
- * has a limit of its own, and so has each wait of SQLite, whose thread must never be ended.
+ * Longest call of the exporter that writes the history to PostgreSQL, in milliseconds: an upgrade of its tables has many long statements,
+ * each with a limit of its own. With SQLite, calls have no limit, because that thread must never be terminated. Each wait of SQLite has
+ * one.
  */
 const POSTGRES_CALL_MS = 3_600_000;
 
@@ -151,7 +155,7 @@ export class Exporting {
   }
 }
 
-/** Returns since when the target has everything of all partitions. See `HealthComponent`. */
+/** Returns since when the target is complete for all partitions. Null: it always was. Undefined: the exporter does not say. */
 function completeSince(partitions: ExporterStatus['partitions']): string | null | undefined {
   const sinceMs = Math.max(...partitions.map((partition) => partition.completeSinceMs ?? Number.NaN));
   if (!Number.isFinite(sinceMs)) return undefined;

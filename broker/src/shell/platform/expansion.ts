@@ -44,7 +44,7 @@ export function expandPath(path: string, environment: Environment, exists: (path
   return whole;
 }
 
-/** Throws if a secret is only a reference: its file was meant to be filled in, and everybody can guess it. */
+/** Throws if a secret is only an unexpanded `${NAME}`: its file was meant to be filled in, and everybody can guess it. */
 export function refuseReference(secret: string, file: string): void {
   if (/^\$(\{[^}]+\}|\(?[A-Z_][A-Z\d_]+\)?)$/.test(secret))
     throw new Error(`${file} holds ${secret}, but variables are not replaced in this file: write the secret itself`);

@@ -14,7 +14,7 @@ export function labelText(text: string): string {
   return `${kept.join('')}...${createHash('sha256').update(text).digest('hex').slice(0, HASH_DIGITS)}`;
 }
 
-/** The sets of such labels that one metric has. Any client can make up texts. */
+/** Limits on the number of label sets in one metric, in all and for each tenant. Any client can make up label values. */
 export const LABEL_SETS: SharedLimit = { sharedMax: 1_000, tenantShare: 100, totalMax: 2_000 };
 
 /** The sets of labels that have their own samples in one metric. Each counts for the tenant that used it first. */

@@ -7,7 +7,7 @@ import type { Logger } from './logger.ts';
 /** Most connections that wait to be accepted. */
 const BACKLOG_MAX = 1024;
 
-/** The limit of open files is that of the process. */
+/** One budget for all servers, because the limit of open files applies to the whole process. */
 let budget: ConnectionBudget | undefined;
 
 /** Where a server listens. */

@@ -90,7 +90,9 @@ function listFiles(directory: string): readonly string[] {
   return files.map((file) => file.name).sort();
 }
 
-/** A broken link counts, so that its reader fails. Without that segment, a log would be taken for a damaged one. */
+/**
+ * A broken link counts as a file, so that reading it fails clearly. If a log's segment were silently left out, the log would seem damaged.
+ */
 function isLinkToFile(link: string): boolean {
   return !fs.existsSync(link) || fs.statSync(link).isFile();
 }

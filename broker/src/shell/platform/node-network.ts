@@ -55,7 +55,7 @@ function listenerOf(server: net.Server, host: string): Listener {
     : listener;
 }
 
-/** The first bytes of a message are its length. Those of other protocols mean far too much. */
+/** The first bytes of a message are its length. The first bytes of another protocol read as a length far above the limit. */
 const NO_BROKER = 'what arrives comes from no broker: give the internal ports of the brokers, 26502 by default';
 
 /** A socket that carries whole messages. */

@@ -1,11 +1,12 @@
 /**
- * The latest time that the majority of the brokers has confirmed, for other threads. It is a time and not a flag, so a
- * thread is safe in the moment between a jump of the system clock and the next comparison.
+ * Shares with other threads the latest time that a majority of the brokers has confirmed. Old data is deleted by this time, so that one
+ * wrong clock cannot delete too much. It is a time and not a flag, so a thread is also safe between a jump of the system clock and the next
+ * comparison with the other brokers.
  */
 import type { Clock } from './clock.ts';
 
 const UNCONFIRMED = -1n;
-/** A single broker doubts a longer jump of its system clock, and for so long. In milliseconds. */
+/** A single broker ignores a forward jump of its system clock of at least the first length, for the second length. In milliseconds. */
 const JUMP_MS_MIN = 60_000;
 const DOUBT_MS = 3_600_000;
 
@@ -25,8 +26,8 @@ export class TrustedTime {
 }
 
 /**
- * Returns the time by which data may be deleted, in milliseconds since 1970; undefined while nothing may be. Without a
- * buffer, as on a single broker, it is that of `clock`, which must keep a jump ahead for an hour before that counts.
+ * Returns the time by which data may be deleted, in milliseconds since 1970; undefined while nothing may be. Without a buffer, as on a
+ * single broker, it is the time of `clock`, but a jump ahead counts only after it has lasted an hour.
  */
 export function trustedNowMs(buffer: SharedArrayBuffer | undefined, clock: Clock): number | undefined {
   if (buffer === undefined) return steadyNowMs(clock);

@@ -6,8 +6,8 @@ import { DIRECT_GROWTH, GRADUAL_GROWTH, LITTLE_GROWTH, sizeHeapsByCost } from '.
 import { memoryLimits, processBytes } from './memory-limits.ts';
 
 /**
- * If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One burst is
- * enough for that, because its requests wait in the inbox. From then on, only full collections free requests.
+ * Turns pretenuring off. If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One
+ * burst is enough for that, because its requests wait in a queue. From then on, only full collections would free requests.
  */
 const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
@@ -32,8 +32,8 @@ const EARLY_OPTIMIZATION = ['--invocation-count-for-maglev=50', '--minimum-invoc
 const INLINED_BYTES_MAX = { single: 460, other: 250 };
 
 /**
- * The young generation of a thread grows only while that of the main thread may. In a cluster, that has ended before the history gets
- * work, so the history would stay at 1 MiB.
+ * A thread's young generation grows only while that of the main thread may. In a cluster, that growth has ended before the thread that
+ * writes the history gets work, so it would stay at 1 MiB.
  */
 const THREADS_BEGIN_LARGER = '--min-semi-space-size=4';
 

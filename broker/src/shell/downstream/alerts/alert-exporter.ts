@@ -1,4 +1,7 @@
-/** The exporter `webhook`. It confirms records at once and posts later, so a dead URL never holds the log. */
+/**
+ * The exporter `webhook`, which posts alerts to a chat: incidents, failed runs, job types without a worker, and so on. It confirms records
+ * at once and posts later, so an unreachable URL never keeps the broker from deleting its log.
+ */
 
 import { jobTypeOfProcess } from '../../../core/protocol/job-definition.ts';
 import { parseDurationMs } from '../../platform/duration.ts';
@@ -11,7 +14,7 @@ import { AlertQueue } from './alert-queue.ts';
 const KINDS = ['incident', 'no-worker', 'schedule', 'failing', 'failed', 'unread'];
 /** A job type is reported again after it has not been failing for so long. */
 const RECOVERY_MS = 15 * 60_000;
-/** Or when so many times as many jobs fail, because a few that fail for hours must not hide an outage. */
+/** It is also reported again when this many times more jobs fail, because a few that fail for hours must not hide an outage. */
 const GROWTH = 10;
 /** Schedules whose last failure is remembered. Beyond it, one may be reported twice. */
 const SCHEDULES_MAX = 10_000;
@@ -20,7 +23,7 @@ const TIME_MS = { min: 1_000, max: 24 * 3_600_000 };
 export interface AlertExporter extends Exporter {
   /** Gets all job types that have waiting jobs and no worker, every few seconds. */
   unserved(types: readonly UnservedJobs[]): void;
-  /** The same for those that keep failing. */
+  /** Gets all job types whose jobs keep failing. */
   failing(types: readonly FailingJobs[]): void;
 }
 
@@ -103,7 +106,9 @@ function noteUnread(queue: AlertQueue, { intent, json }: ExportedRecord): void {
   queue.add({ kind: 'unread', name: jobTypeOfProcess(bpmnProcessId), tenantId, count: 1 });
 }
 
-/** Each record of a schedule repeats its last run. */
+/**
+ * Queues an alert if a schedule could not start its last run. Every record of the schedule repeats that run, so `failedRuns` deduplicates.
+ */
 function noteSchedule(queue: AlertQueue, { json }: ExportedRecord, failedRuns: Map<string, number>): void {
   const { scheduleId: name, tenantId, progress } = (JSON.parse(json) as { value: ScheduleValue }).value;
   const [{ state, timeMs, error }, key] = [progress.lastRun, `${tenantId} ${name}`];

@@ -1,4 +1,7 @@
-/** Posts the waiting alerts, at a limited rate. The URL is a secret, so no message has it or a text of the server. */
+/**
+ * Posts the queued alerts to a chat's webhook, at a limited rate. The URL is a secret, so log messages contain neither the URL nor the
+ * server's response body.
+ */
 import type { Platform } from '../../platform/platform.ts';
 import { causesOf } from '../exporters/error-text.ts';
 import type { ExporterLog } from '../exporters/exporter.ts';
@@ -27,7 +30,7 @@ export class AlertPoster {
   readonly #options: PosterOptions;
   /** On the monotonic clock. */
   #notBeforeMs = Number.NEGATIVE_INFINITY;
-  /** Set from the plan of a post until its end. */
+  /** Cancels the timer of the next post. It is set from the moment when a post is scheduled until that post has ended. */
   #cancel: (() => void) | undefined;
   #posting: Promise<void> = Promise.resolve();
   #problem: string | undefined;
@@ -92,7 +95,7 @@ export class AlertPoster {
 function bodyOf(text: string, path: string): object {
   if (DISCORD_PATH.test(path)) return { text, content: text };
   if (!TEAMS_PATH.test(path)) return { text };
-  // A text run has no Markdown.
+  // A `TextRun` is not parsed as Markdown, so names and errors appear literally.
   const body = text.split('\n').map((line) => ({ type: 'RichTextBlock', inlines: [{ type: 'TextRun', text: line }] }));
   const content = { type: 'AdaptiveCard', version: '1.2', body };
   return { text, type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] };

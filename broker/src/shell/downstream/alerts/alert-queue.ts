@@ -17,7 +17,7 @@ export class AlertQueue {
     return this.#groups.size === 0 && this.#uncounted === 0;
   }
 
-  /** Incidents are grouped as on the page: by process, element, type and the pattern of the error. */
+  /** Adds an alert to its group. Incidents are grouped as on the web page: by process, element, error type and the message's pattern. */
   add(alert: Alert, errorType = ''): void {
     const error = (alert.error ?? '').slice(0, ERROR_LENGTH_MAX);
     const pattern = errorPattern(error);

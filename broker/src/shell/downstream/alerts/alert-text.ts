@@ -39,7 +39,7 @@ export function sourceOf({ kind, tenantId, name }: Alert): string {
   return JSON.stringify([kind, tenantId, name]);
 }
 
-/** Each source gets a line before any gets its next. */
+/** Orders alerts round-robin by source, so that one noisy process, job type or schedule cannot fill the whole message. */
 function inTurns(alerts: readonly Alert[]): readonly Alert[] {
   const counts = new Map<string, number>();
   const turns: Alert[][] = [];
@@ -64,8 +64,8 @@ function lineOf({ kind, name, tenantId, elementId = '', error = '', count }: Ale
 }
 
 /**
- * Chats differ in their escapes, so control characters become lookalikes. Some find mentions and links even in code, so an invisible
- * character splits those.
+ * Quotes untrusted text so that a chat does not interpret it. Chats differ in their escapes, so markup characters are replaced with
+ * lookalikes. Some chats find mentions and links even inside code quotes, so an invisible character splits those.
  */
 function quoted(text: string, lengthMax: number): string {
   const cut = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;

@@ -1,4 +1,9 @@
-/** What can be restored from an archive. It reads listings, manifests and marks, but no log and no part of a base. */
+/**
+ * Works out which times can be restored from an archive (a cluster's continuous backup). It reads only listings and small documents.
+ *
+ * To restore a time, each partition needs a base (a full copy of its state) and the log chunks from there on. A mark is a document that
+ * says up to which time the archived log is complete. A timeline is one unbroken history of the cluster: each restore begins a new one.
+ */
 import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
 import { type Base, basesFolder, completeBases } from './format/bases.ts';
 import { type LogChunk, listChunks } from './format/log-chunks.ts';
@@ -8,7 +13,7 @@ import { type ArchiveOwner, listPartitions, listTimelines, type PartitionPlace, 
 import { holesOf } from './holes.ts';
 import type { ArchiveStore } from './stores/archive-store.ts';
 
-/** Both ends belong to it. Milliseconds since 1970. */
+/** A range of time that includes both ends, in milliseconds since 1970. */
 export interface TimeRange {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -18,11 +23,11 @@ export interface TimeRange {
 export interface LogRun {
   readonly firstPosition: number;
   readonly lastPosition: number;
-  /** It has all commands that are older than this. */
+  /** This part of the log is complete up to this time: no older command follows it. */
   readonly untilMs: number;
   /** By first position. They may overlap. */
   readonly chunks: readonly LogChunk[];
-  /** The complete bases whose log it has, by position. Without one, nothing of it can be restored. */
+  /** The complete bases whose required log lies within this part, by position. Without a base, no time in it can be restored. */
   readonly bases: readonly Base[];
 }
 
@@ -35,7 +40,7 @@ export interface PartitionCatalogue extends PartitionPlace {
 
 /** A part of a timeline in which no partition was deleted. */
 export interface Period {
-  /** It begins with this one. Undefined for the first period. */
+  /** The deletion of partitions with which the period begins. Undefined for the first period. */
   readonly deletion?: Deletion | undefined;
   /** All partitions that the cluster had, by id, also those of which the archive has nothing. */
   readonly partitions: readonly PartitionCatalogue[];
@@ -44,7 +49,7 @@ export interface Period {
 /** A timeline with its last period. */
 export interface TimelineCatalogue extends Period {
   readonly timeline: string;
-  /** All of them, the oldest first. */
+  /** All periods of the timeline, the oldest first. */
   readonly periods: readonly Period[];
   /** The times that all partitions can be restored to, the oldest first. */
   readonly ranges: readonly TimeRange[];
@@ -56,14 +61,14 @@ export interface TimelineCatalogue extends Period {
 
 export interface Catalogue {
   readonly owner: ArchiveOwner;
-  /** The one with the newest point that can be restored is last. */
+  /** Sorted by their newest restorable time, in ascending order. */
   readonly timelines: readonly TimelineCatalogue[];
 }
 
 /** Messages about chunks and parts of bases that were read and found damaged, by key. */
 export type Damage = ReadonlyMap<string, string>;
 
-/** Leaves out what `known` names. Rejects with an `ArchiveError` if the store has no archive, or cannot be read. */
+/** Leaves out the damaged objects in `known`. Rejects with an `ArchiveError` if the store has no archive, or cannot be read. */
 export async function readCatalogue(store: ArchiveStore, known?: Damage): Promise<Catalogue> {
   const ownerDamage: string[] = [];
   const owner = await readOwner(store, (message) => ownerDamage.push(message));
@@ -85,7 +90,7 @@ export function latestTime({ ranges }: TimelineCatalogue, limitMs: number): numb
   return range && Math.min(range.untilMs, limitMs);
 }
 
-/** Joins chunks, which are ordered by their first position. */
+/** Joins chunks, which must be ordered by their first position, into stretches of log without a gap. */
 export function runsOf(chunks: readonly LogChunk[], bases: readonly Base[], marks: readonly Mark[]): readonly LogRun[] {
   const runs: { firstPosition: number; lastPosition: number; untilMs: number; chunks: LogChunk[] }[] = [];
   for (const chunk of chunks) {
@@ -106,11 +111,11 @@ export function runsOf(chunks: readonly LogChunk[], bases: readonly Base[], mark
 
 interface FoundLog {
   readonly runs: readonly LogRun[];
-  /** A partition that was deleted and added again has several. */
+  /** The bases that stand for the empty state before the first record. A partition that was deleted and added again has several. */
   readonly origins: readonly Base[];
 }
 
-/** What partition 1 has said about the others at a time. */
+/** The number of partitions at a time, as a base or a mark of partition 1 has recorded it. */
 type Count = Pick<Base, 'timeMs' | 'partitionCount' | 'deletion'>;
 
 async function readTimeline(

@@ -1,4 +1,9 @@
-/** The archive of all partitions as any member sees it: it asks their leaders. */
+/**
+ * Operations on the archive (the continuous backup) of a whole cluster: status, backup on demand, and waiting until everything is archived.
+ * Each partition's leader writes its own part of the archive, so any broker or gateway does these by requests to the leaders.
+ *
+ * A base is a full copy of a partition's state. A timeline is one unbroken history of the cluster: each restore begins a new one.
+ */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../cluster/peers/peer-requests.ts';
 import { type Cancel, sleep, type Timers } from '../../platform/timers.ts';
@@ -9,9 +14,9 @@ import type { ArchiveStatus, TakenBase } from './writing/partition-archiver.ts';
 /** Limits of the wait for a broker's status, and for a base of any size. In milliseconds. */
 const STATUS_MS_MAX = 1_000;
 const BASE_MS_MAX = 6 * 3_600_000;
-/** The same for a barrier. */
+/** Longest wait for a leader's answer to {@link ClusterArchive.barrier}, in milliseconds. */
 const BARRIER_MS_MAX = 8_000;
-/** The same for the record of a resume, which waits for the silence of other timelines. */
+/** Longest wait for {@link ClusterArchive.takeOver}, which first watches that nobody writes other timelines. In milliseconds. */
 const TAKEOVER_MS_MAX = 45_000;
 /** Tries of one backup while leaders change, and the pause before the next one in milliseconds. */
 const BACKUP_TRIES_MAX = 10;
@@ -31,9 +36,9 @@ export interface Backup {
 export interface ClusterArchiveParts {
   readonly requests: PeerRequests;
   readonly timers: Timers;
-  /** Undefined for a gateway, and without `--archive`. */
+  /** This broker's archiver. Undefined for a gateway, and without `--archive`. */
   readonly own: Archiver | undefined;
-  /** Of the brokers that are alive, this one included. */
+  /** The ids of the live brokers, this one included. */
   nodeIds(): readonly number[];
   partitionCount(): number;
 }
@@ -58,12 +63,15 @@ export class ClusterArchive {
     });
   }
 
-  /** Tells the archiver of records at other brokers, until it is canceled. A restore point needs marks of the quiet partitions, too. */
+  /**
+   * Polls the other brokers for their last activity, until it is canceled. An idle broker writes to the archive rarely. But a time can only
+   * be restored if every partition has confirmed it, so quiet partitions must keep up their pace while any other one is busy.
+   */
   watchActivity(activity: Activity): Cancel {
     const { requests, timers, nodeIds } = this.#parts;
     const ask = async (nodeId: number): Promise<void> => {
       const answer = await requests.ask(String(nodeId), 'archiveStatus', {}, STATUS_MS_MAX);
-      // A broker of an older release does not say it, and may be busy.
+      // A broker of an older release sends no `quietMs`, so it counts as busy.
       if (!isProblem(answer) && answer.isOn) activity.noteOther(answer.quietMs ?? 0);
     };
     const look = (): void => {
@@ -84,7 +92,7 @@ export class ClusterArchive {
     };
     const brokers = (await Promise.all(nodeIds().map(ask))).flat();
     if (brokers.length === 0) return [];
-    // A former leader may not know of its successor yet.
+    // A former leader may not know of its successor yet, so two brokers can report one partition. The fresher report wins.
     const reported = brokers.flat().sort((left, right) => left.ageMs - right.ageMs);
     return Array.from({ length: partitionCount() }, (_, index) => {
       const partitionId = index + 1;
@@ -109,8 +117,9 @@ export class ClusterArchive {
   }
 
   /**
-   * Resolves when no promotion can lose what the cluster has processed before this call, or with the reason why one could. It asks all
-   * partitions, because a consistent cut drops a step whose cause is missing.
+   * Resolves when everything that the cluster has processed before this call is archived, so that no promotion of a standby can lose it.
+   * Otherwise it resolves with the reason. It asks all partitions, because a restore drops a command whose cause in another partition is
+   * not archived.
    */
   async barrier(): Promise<Problem | undefined> {
     const leaders = await this.status();
@@ -123,12 +132,15 @@ export class ClusterArchive {
     return isProblem(passed) ? passed : undefined;
   }
 
-  /** Records in the archive that this timeline is the cluster. Resolves with a problem only if the cluster must not be resumed. */
+  /**
+   * Records in the archive that this restored cluster replaces the other timelines, before it resumes work. Resolves with a problem only if
+   * the cluster must not be resumed.
+   */
   async takeOver(): Promise<Problem | undefined> {
     const { requests, timers } = this.#parts;
     const leader = (await this.status()).find(({ nodeId }) => nodeId >= 0);
     if (leader === undefined) return undefined;
-    // A request to the own broker has no time-out.
+    // A request from a broker to itself has no time-out, so this sets one.
     const answer = await new Promise<{ readonly refusal?: string | undefined } | Problem>((resolve) => {
       const cancel = timers.schedule(TAKEOVER_MS_MAX, () => resolve({}));
       void requests.ask(String(leader.nodeId), 'archiveTakeover', {}, TAKEOVER_MS_MAX).then(resolve).finally(cancel);
@@ -149,7 +161,7 @@ export class ClusterArchive {
       requests.ask(member, 'archiveUpTo', { partitionId, timeMs }, BASE_MS_MAX),
     );
     if (isProblem(reached)) return reached;
-    // Each leader has seen only its own partition, and perhaps in a store of its own.
+    // Each leader has seen only its own partition, and the brokers may use different stores by mistake. So one leader checks them all.
     const shared = await ofAll(leaders.slice(0, leaders.length > 1 ? 1 : 0), (member, partitionId) =>
       requests.ask(member, 'archiveUpTo', { partitionId, timeMs, partitionCount: leaders.length }, BASE_MS_MAX),
     );

@@ -1,4 +1,7 @@
-/** Tells log that has vanished from log that was never archived, or has expired. */
+/**
+ * Finds holes in the archived log of a partition: positions that were archived and have vanished. Two kinds of missing positions are no
+ * holes: gaps that the leader has recorded because it could not archive them, and log that the retention has deleted as expired.
+ */
 import type { Base } from './format/bases.ts';
 import type { LogChunk } from './format/log-chunks.ts';
 import type { RetentionNotes } from './format/retention-notes.ts';
@@ -24,7 +27,8 @@ export function holesOf({ store, timeline, partitionId }: PartitionPlace, { runs
   const { deletedBefore = 0, notedFrom = Number.POSITIVE_INFINITY } = notes ?? {};
   const isExplained = (before: Run, { firstPosition, chunks }: Run): boolean => {
     if (firstPosition <= deletedBefore || gaps.includes(before.lastPosition)) return true;
-    // The retention deletes up to the chunk in which a base begins, and a partition that is added again has a new origin.
+    // The retention deletes up to the chunk in which the log of a base (a full backup) begins, and did not record that before `notedFrom`.
+    // A partition that was deleted and added again begins with a new `origin` base, the empty state.
     const endPosition = chunks[0]?.lastPosition ?? 0;
     const beginning = bases.filter(({ firstLogPosition }) => firstPosition <= firstLogPosition && firstLogPosition <= endPosition);
     return beginning.some(({ reason }) => reason === 'origin' || firstPosition <= notedFrom);

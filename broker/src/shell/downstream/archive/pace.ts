@@ -1,20 +1,28 @@
 /**
- * How often a metered store is used. While any partition of the cluster gets records, everything runs at its full pace. In an idle
- * cluster, marks only prove that nothing has happened, and every look finds the same.
+ * Decides how often brokers use an archive whose store is metered (charges for each request, as S3 does). While any partition of the
+ * cluster gets records, everything runs at full pace. An idle cluster polls less often, and writes fewer marks: the documents that confirm
+ * up to which time the log is archived.
  */
 import type { Clock } from '../../platform/clock.ts';
 
 /** A cluster is idle after so long without a record, in milliseconds. */
 const IDLE_AFTER_MS = 5_000;
-/** A busy cluster writes a chunk each second, so a shorter silence means nothing. In milliseconds. */
+/** Polling slows down after this silence. A busy cluster uploads log each second, so a shorter one means nothing. In milliseconds. */
 const SLOW_AFTER_MS = 2_000;
-/** Time between two marks of an idle cluster, in milliseconds. With a standby's pause it stays well below the minute of the alerts. */
+/**
+ * Time between two marks of an idle cluster, in milliseconds. Even with a standby's polling, the lag stays well below the alerts' minute.
+ */
 export const IDLE_MARK_MS = 25_000;
-/** Pause between two looks of a leader for its fence, and the longest one in an idle cluster. In milliseconds. */
+/**
+ * How often a leader polls for a fence, the document that says that its cluster was replaced, and the longest pause in an idle cluster. In
+ * milliseconds.
+ */
 export const FENCE_POLL_MS = 1_000;
 export const IDLE_FENCE_POLL_MS = 10_000;
 
-/** The pause between two looks at the store. It grows with the time without news, so news waits no longer than the silence before it. */
+/**
+ * The pause between two polls of the store. It grows with the quiet time, so a change is never delayed by more than the silence before it.
+ */
 export function pauseAfter(quietMs: number, busyMs: number, idleMs: number): number {
   return quietMs < SLOW_AFTER_MS ? busyMs : Math.min(idleMs, Math.max(busyMs, quietMs));
 }
@@ -45,7 +53,7 @@ export class Activity {
     return nowMs - this.#ownAtMs;
   }
 
-  /** The same for all brokers. */
+  /** Time since any broker has got a record. */
   get quietMs(): number {
     return Math.min(this.ownQuietMs, this.#clock.monotonicMs() - this.#otherAtMs);
   }

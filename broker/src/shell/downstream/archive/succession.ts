@@ -1,18 +1,19 @@
 /**
- * Which timeline is the cluster. Only the documents of promotions and resumes tell that. Time stamps do not: a clock may have been
- * wrong, and a rehearsal is newer than the cluster that it copies.
+ * Finds the current timeline in an archive. A timeline is one unbroken history of a cluster: a restore or the promotion of a standby begins
+ * a new one, and writes a promotion document that names it as the successor of the old one. Only those documents count. Time stamps do not:
+ * a clock may have been wrong, and a trial restore is newer than the cluster that it copies.
  */
 import { DamagedObject } from './format/objects.ts';
 import { getPromotion } from './format/promotions.ts';
 import { isSameCluster, listTimelines, timelineFolder } from './format/timelines.ts';
 import type { ArchiveStore } from './stores/archive-store.ts';
 
-/** Successors that are followed from one timeline. */
+/** Longest chain of successors that is followed. */
 const SUCCESSORS_MAX = 1_000;
 
 type OnDamage = (message: string) => void;
 
-/** The timelines that have replaced one, the present one last. They may have no objects. A damaged promotion ends the list. */
+/** The chain of successors of `timeline`, the current one last. They may have no objects yet. A damaged promotion ends the list. */
 export async function successorsOf(store: ArchiveStore, timeline: string, onDamage?: OnDamage): Promise<readonly string[]> {
   const found: string[] = [];
   while (found.length < SUCCESSORS_MAX) {
@@ -34,7 +35,7 @@ export async function unreplacedTimelines(store: ArchiveStore, identity: string,
   const open: string[] = [];
   for (const timeline of written)
     if (!(await successorsOf(store, timeline, onDamage)).some((later) => written.includes(later))) open.push(timeline);
-  // Two that were resumed at once have replaced each other.
+  // Two restored clusters that were resumed at once can name each other as successors. Then all timelines are candidates.
   return open.length > 0 ? open : written;
 }
 

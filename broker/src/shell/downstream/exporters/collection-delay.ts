@@ -1,4 +1,7 @@
-/** How long a feed collects records before it sends them. */
+/**
+ * Decides how long the broker collects a partition's new records before it sends them to an exporter as one batch. The history (the
+ * database that answers queries) is written by an exporter too, and its delay adapts to whether anybody reads it.
+ */
 import type { Clock } from '../../platform/clock.ts';
 import type { BatchSize } from './exporter.ts';
 
@@ -14,14 +17,14 @@ const BATCH_SHARE = 0.75;
 /** What a reader waits for. */
 export interface CatchUp {
   readonly position: number;
-  /** It does not wait longer: the history may be paused, or failing. */
+  /** Longest time that the reader waits, because the history may be paused or failing. */
   readonly waitMs: number;
 }
 
 /**
- * The delay is that of the exporter. For the history, it grows while records keep coming and nobody reads, as on most
- * followers: then more rows begin and end in one transaction, and are written once. A reader ends the long delay, and waits
- * for what it has held back.
+ * The delay is the one that the exporter asks for. For the history, it grows while records keep coming and nobody reads, as on most
+ * followers: more rows are then created and finished within one transaction, and are written only once. A reader ends the long delay, and
+ * waits for the records that it has held back.
  */
 export class CollectionDelay {
   readonly #batch: BatchSize;
@@ -31,7 +34,7 @@ export class CollectionDelay {
   #readAtMs = Number.NEGATIVE_INFINITY;
   #owed = { position: 0, untilMs: 0 };
 
-  /** `mayGrow`: all readers of the target call {@link read}. */
+  /** `mayGrow`: whether the delay may grow. That is safe only if all readers of the exporter's target call {@link read}. */
   constructor(batch: BatchSize, mayGrow: boolean, clock: Clock) {
     this.#batch = batch;
     this.#maxMs = mayGrow ? UNREAD_DELAY_MS_MAX : batch.delayMs;

@@ -11,7 +11,7 @@ export type Stage = (typeof STAGES)[number];
 export interface Trouble {
   readonly stage: Stage;
   readonly reason: string;
-  /** What the target has is not the history of this log, so nobody should get answers from it. */
+  /** The target's data does not come from this log, so it must not answer queries. */
   readonly isRefusal?: boolean;
 }
 

@@ -16,12 +16,12 @@ export type SelectRecords = (packed: readonly PackedRecords[], isSnapshot: boole
 
 const TYPE_OF_OPTION = { event: 'EVENT', command: 'COMMAND', rejection: 'COMMAND_REJECTION' } as const satisfies Record<string, RecordType>;
 
-/** What a target has at the last position that it tells. */
+/** Describes a target's last record when only its position is known. Undefined if the target has none. */
 export function lastRecordOf(position: number | undefined): KnownRecord | undefined {
   return position === undefined || position === 0 ? undefined : { position, timestampMs: undefined };
 }
 
-/** Returns what the JSON of a record tells about the log that it comes from; undefined for another text. */
+/** Reads the position and time from an exported record's JSON, to compare them with the log. Undefined if the JSON is no record. */
 export function knownRecordIn(json: string): KnownRecord | undefined {
   const [, position, source, timestampMs] = /"position":(\d+),"sourceRecordPosition":(-?\d+),.*?"timestamp":(\d+)/.exec(json) ?? [];
   if (position === undefined) return undefined;

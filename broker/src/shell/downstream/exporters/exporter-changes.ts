@@ -9,7 +9,7 @@ import type { ResponseOf } from '../../cluster/peers/requests.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { ExporterChange, Exporters } from './exporters.ts';
 
-/** Longest wait for another broker, in milliseconds. To drop an exporter, it waits for the last call of that. */
+/** Longest wait for another broker, in milliseconds. To drop an exporter, that broker first waits for the exporter's current call. */
 const ANSWER_MS_MAX = 10_000;
 
 /** What the changes need of the broker. */

@@ -13,7 +13,9 @@ export function answerPositions(member: Member, exporters: Exporters): void {
   );
 }
 
-/** See `ExporterParts.positionsOfOthers`. */
+/**
+ * Resolves with the exported positions that the other live brokers have stored for an exporter. Brokers that do not answer are left out.
+ */
 export async function positionsOfOthers(member: Member, name: string, partitionId: number): Promise<readonly number[]> {
   const others = member.otherBrokers().filter(({ alive }) => alive);
   const answers = await Promise.all(

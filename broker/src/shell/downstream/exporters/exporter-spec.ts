@@ -63,7 +63,7 @@ export interface ExporterSpec {
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** Reads one value of `--exporter`. Its form has been checked. A plus is a plus: passwords have it, and forms are not read here. */
+/** Reads one value of `--exporter`, whose general form the caller has checked. Unlike in HTML forms, `+` is no space: passwords have it. */
 export function readExporterSpec(text: string): ExporterSpec | Problem {
   const colon = text.indexOf(':');
   const [module = '', query = ''] = splitOnce(text.slice(colon + 1), '?');
@@ -107,14 +107,14 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
 }
 
 /**
- * A URL has escapes of its own, and users paste it as it is: the `%2F` in a password must reach the client that way. The
- * parameters of an address of PostgreSQL or of a chat, which an `&` has made options, go back into it.
+ * Restores the option `url` to what the user wrote. A URL has escapes of its own, so the `%2F` in a password must reach the client
+ * undecoded. And each `&` in a PostgreSQL or webhook URL has split a parameter off as an option, so those are joined to the URL again.
  */
 function withUrlAsWritten(module: string, options: Readonly<Record<string, string>>, query: string): Readonly<Record<string, string>> {
   const { url } = options;
   if (url === undefined) return options;
   const [, head, tail = ''] = /(?:^|&)url=(\w+:\/\/[^/&]*)([^&]*)/.exec(query) ?? [];
-  // A head with %252F was encoded once more for the sake of this option.
+  // If the part before the path has `%252F`, the user has encoded the URL once more for this option, so the decoded form is right.
   const written = head === undefined || /%25[0-9a-f]{2}/i.test(head) ? url : head + percentDecoded(tail);
   const isParameter = (option: string): boolean =>
     module === ALERTS

@@ -1,4 +1,8 @@
-/** One exporter: its thread, and a feed for each partition. */
+/**
+ * Runs one exporter from the broker's side: starts its worker thread, restarts it when it ends or hangs, and keeps a feed for each
+ * partition, which sends the log to the thread. The target is the system that the exporter writes to. The history (read model) is an
+ * exporter too.
+ */
 import { Worker } from 'node:worker_threads';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { ExportSource } from '../../partition/replica/records/export-source.ts';
@@ -14,7 +18,7 @@ import { type FeedStatus, PartitionFeed, type Recalled } from './partition-feed.
 import { StoredPositions } from './stored-positions.ts';
 import type { FailingJobs, FromExport, FromThread, ThreadSettings, ToThread, UnservedJobs } from './thread-messages.ts';
 
-/** A quarter of V8's default, which would save the history less than a tenth of its time. */
+/** The heap of the history's thread: a quarter of V8's default young generation. The default would save less than a tenth of its time. */
 const HISTORY_LIMITS = { maxYoungGenerationSizeMb: 12 };
 /** Pause before a thread that has ended is started again, or a feed that was interrupted, in milliseconds. */
 const RESTART_MS = 1_000;
@@ -65,7 +69,7 @@ export class ExporterThread {
   readonly #feeds = new Map<number, PartitionFeed>();
   /** Partitions that this broker leads. */
   readonly #led = new Set<number>();
-  /** Partitions that this broker leads, and whose position it still asks the others for. */
+  /** Partitions that this broker has begun to lead, while it asks the other brokers for the exporter's position. */
   readonly #recalling = new Map<number, Promise<void>>();
   /** Partitions whose target was found changed, and has taken no records since. */
   readonly #changed = new Set<number>();
@@ -77,7 +81,7 @@ export class ExporterThread {
   #wasReady = false;
   #lastFeedId = 0;
   #deadLetters = 0;
-  /** See {@link TIMEOUT_FACTOR_MAX}. */
+  /** The current multiple of the time limit of a call. It doubles after each time-out, up to {@link TIMEOUT_FACTOR_MAX}. */
   #timeoutFactor = 1;
   /** Whether the thread is being ended because a call took too long. */
   #isOverdue = false;
@@ -154,7 +158,9 @@ export class ExporterThread {
     return this.settings.spec.isForAllReplicas || this.#led.has(partitionId);
   }
 
-  /** The leader of a partition has exported so much. Its successor goes on there, and the log behind it is not needed. */
+  /**
+   * On a follower: stores the position that the leader has exported. A new leader goes on from there, and the log up to it may be deleted.
+   */
   learn(partitionId: number, position: number): void {
     if (!this.#partitions.has(partitionId) || this.isExporting(partitionId) || position === this.#positions.position(partitionId)) return;
     this.#positions.set(partitionId, position);
@@ -200,12 +206,12 @@ export class ExporterThread {
     return trouble?.isRefusal === true ? trouble.reason : '';
   }
 
-  /** Somebody waits for a position: records are not collected until then. */
+  /** Somebody waits for a position, so records up to it are sent without the usual batching delay. */
   hurry(partitionId: number, position: number): void {
     this.#feeds.get(partitionId)?.hurry(position);
   }
 
-  /** See `PartitionFeed.read`. */
+  /** Announces a reader of the target. Returns the position to wait for if a long batching delay has held records back. */
   read(partitionId: number): CatchUp | undefined {
     return this.#feeds.get(partitionId)?.read();
   }
@@ -265,9 +271,9 @@ export class ExporterThread {
       if (this.#recalling.get(partitionId) !== asked) return;
       this.#recalling.delete(partitionId);
       const own = this.#positions.position(partitionId);
-      // The target has said it meanwhile.
+      // The target has reported its position meanwhile, or nobody knows one.
       if (this.#feeds.get(partitionId)?.isOpen === true || (own === undefined && others.length === 0)) return;
-      // A position behind the end is of records that a restore has taken back. Others will get their positions.
+      // A position beyond the log's end is of records that a restore has undone. New records will reuse those positions, so cap it.
       this.#positions.set(partitionId, Math.min(Math.max(own ?? 0, ...others), lastPosition));
     });
     this.#recalling.set(partitionId, asked);
@@ -290,7 +296,7 @@ export class ExporterThread {
     this.#changed.delete(partitionId);
   }
 
-  /** See {@link PartitionFeed.replaceTarget}. */
+  /** Replaces a damaged target with a copy from another broker, if there is one. */
   replaceTarget(partitionId: number): void {
     this.#feeds.get(partitionId)?.replaceTarget();
   }
@@ -410,7 +416,7 @@ export class ExporterThread {
     this.#reopen(partitionId);
   }
 
-  /** An exporter that waits for its target without an end reports no error. */
+  /** Checks periodically for calls that hang, because an exporter that waits for its target for ever reports no error. */
   #watch(): void {
     const { callMs } = this.settings.spec;
     const silenceMs = Math.min(SILENCE_MS_MAX, callMs);

@@ -93,7 +93,7 @@ interface TargetHistory {
   readonly erasureProblem?: string | undefined;
 }
 
-/** How far a target is that can tell its log from others. */
+/** How far a target is, for an exporter whose target can also show which log its records came from. */
 export interface TargetPosition extends TargetHistory {
   /** The last position that the target has. Undefined: the broker remembers how far it is. */
   readonly position: number | undefined;

@@ -59,7 +59,7 @@ export class Exporters {
     for (const thread of this.#threads) thread.detach(partitionId, fate);
   }
 
-  /** See `ExporterThread.setLeading`. */
+  /** Tells the exporters whether this broker leads a partition. Only the leader exports to a target that all brokers share. */
   setLeading(partitionId: number, isLeading: boolean): void {
     for (const thread of this.#threads) thread.setLeading(partitionId, isLeading);
   }
@@ -70,7 +70,7 @@ export class Exporters {
     return Object.fromEntries(positions.filter((entry): entry is [string, number] => entry[1] !== undefined));
   }
 
-  /** The leader of a partition has exported so much. */
+  /** On a follower: stores the positions that the partition's leader has exported. */
   learn(partitionId: number, positions: ExportedPositions): void {
     for (const thread of this.#threads) {
       const position = positions[thread.name];
@@ -93,7 +93,7 @@ export class Exporters {
 
   /** Names the exporters that need records before a position, each with the remedy. */
   explain(partitionId: number, position: number): readonly string[] {
-    // A local history that is behind on a full disk is a consequence of that.
+    // A history on this broker's disk is left out: if the disk is full, its lag is a consequence and not the cause.
     const remote = this.#threads.filter((thread) => exportsRecords(thread) && !thread.settings.spec.isForAllReplicas);
     return remote
       .filter((thread) => thread.neededAfter(partitionId) + 1 < position)
@@ -113,8 +113,8 @@ export class Exporters {
   }
 
   /**
-   * Pauses an exporter, resumes it, or drops it until the next start of the broker. A paused one
-   * holds the log, a dropped one does not. `skip`: see `ExporterThread.skip`. Returns false if there is none of this name.
+   * Pauses an exporter, resumes it, or drops it until the next start of the broker. The log is kept for a paused one, but not for a dropped
+   * one. `skip` gives up the record at which the exporter is failing. Returns false if there is no exporter of this name.
    */
   async act(name: string, action: ExporterAction): Promise<boolean> {
     const thread = this.get(name);

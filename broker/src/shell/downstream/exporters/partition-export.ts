@@ -22,7 +22,10 @@ export function batchSizeOf({ batch }: Exporter): BatchSize {
   return { ...BATCH_DEFAULT, ...batch };
 }
 
-/** The buffers have outlived young collections, and would wait for a full one. Their memory moves to new ones that nobody keeps. */
+/**
+ * Frees the memory of a batch early. Its buffers have survived minor garbage collections, and would wait for a major one. Transferring them
+ * moves the memory to new, unreferenced buffers, which the next minor collection frees.
+ */
 function free(packed: readonly PackedRecords[]): void {
   const buffers = packed.map(({ bytes }) => bytes.buffer);
   structuredClone(buffers, { transfer: buffers });
@@ -40,7 +43,9 @@ export class PartitionExport {
   readonly #folder: string;
   readonly #send: (message: FromExport) => void;
   readonly #select: SelectRecords;
-  /** An exporter of the user may keep a batch, and decode it later. */
+  /**
+   * Whether a batch's buffers may be freed after its export. Only for the history: a user's exporter may keep a batch and decode it later.
+   */
   readonly #ownsRecords: boolean;
   readonly #running: Promise<void>;
   /** Ids of the records of the present batch that are in the dead-letter file. */
@@ -102,7 +107,10 @@ export class PartitionExport {
     }
   }
 
-  /** Only a write would show a loss otherwise, and none may come: an autoscaler starts no worker for jobs that it cannot see. */
+  /**
+   * Waits for records, and periodically asks whether the target has lost some. Otherwise only the next write would show a loss, and none
+   * may come: an autoscaler that reads the target starts no worker for jobs that it cannot see.
+   */
   async #idle(): Promise<void> {
     if (this.#exporter.hasLostRecords === undefined) return await this.#wait();
     await this.#wait(IDLE_CHECK_MS);

@@ -1,4 +1,10 @@
-/** Sends the records of one partition to the thread of one exporter, as fast as it exports them. */
+/**
+ * Sends the records of one partition to the thread of one exporter, as fast as it exports them. It also decides where the export begins,
+ * and sends a snapshot of the state where the log no longer reaches back far enough.
+ *
+ * The target is the system that the exporter writes to; the history (read model) is one. `lastRestore` is about a restore of the cluster
+ * from its backup, while {@link FeedParts.restore} repairs one target with a copy from another broker.
+ */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type ExportSource, packedSnapshot } from '../../partition/replica/records/export-source.ts';
 import { firstOf, type PackedRecords } from '../../partition/replica/records/packed-records.ts';
@@ -15,7 +21,7 @@ const SENT_BYTES_MAX = 16 * 1024 * 1024;
 /** Pause after the log could not be read, in milliseconds. */
 const READ_RETRY_MS = 1_000;
 
-/** Its rows cannot be taken back, so it would show what has not happened. */
+/** The refusal of a history that was written before a restore of the cluster. Its rows cannot be undone, so it would show lost work. */
 const HISTORY_BEFORE_RESTORE =
   'the cluster was restored, and this history is from before: name an empty database in --read-model, or drop or rename the schemas of this one';
 
@@ -42,7 +48,10 @@ export interface FeedParts {
   readonly clock: Clock;
   readonly timers: Timers;
   send(message: ToThread, transfer?: readonly ArrayBuffer[]): void;
-  /** See `ExporterParts.restore`. After it, another feed takes the place of this one. */
+  /**
+   * Replaces the target's data with a copy from another broker. Resolves with false if it cannot. After a copy, a new feed replaces this
+   * one.
+   */
   restore(signal: AbortSignal): Promise<boolean>;
   /** The state cannot be read at present. Another feed must take the place of this one, and begin anew. */
   interrupted(reason: string): void;
@@ -68,7 +77,7 @@ export interface FeedStatus {
   readonly behindMs: number;
   /** Records that were deleted before they were exported, since the start of the broker. */
   readonly missedRecords: number;
-  /** See `ExportResult`. Undefined: the exporter does not say it. */
+  /** Finished things that ended before this time may be missing at the target. Undefined: the exporter does not say it. */
   readonly completeSinceMs: number | undefined;
   readonly erasureProblem?: string | undefined;
 }
@@ -199,13 +208,13 @@ export class PartitionFeed {
     this.#wake();
   }
 
-  /** Somebody waits for a position: records are not collected until then. */
+  /** Somebody waits for a position, so records up to it are sent without the batching delay. */
   hurry(position: number): void {
     this.#hurryTo = Math.max(this.#hurryTo, position);
     this.#endDelay();
   }
 
-  /** Somebody reads the target. Returns what to wait for, so that it is as fresh as one that is always read. */
+  /** Announces a reader of the target. Returns the position to wait for if a long batching delay has held records back. */
   read(): CatchUp | undefined {
     const catchUp = this.#collectionDelay.read(this.#parts.source.committedPosition);
     if (catchUp === undefined || catchUp.position <= this.#position) return undefined;
@@ -233,17 +242,17 @@ export class PartitionFeed {
     const mustRecall = position === undefined || (position === 0 && spec.start === 'now');
     const recalled = mustRecall ? await this.#recalled : { position, start: 0 };
     if (signal.aborted) return;
-    // The log is kept for a better target.
+    // The position stays unchanged, so the log is kept until the operator provides the right target.
     if (!isOwn)
       return refused('the target has records of another cluster, or of data that is lost: use another target, or delete what it has');
     const restore = this.#restoreSince(position ?? knownRecord?.position ?? 0);
     const isHistory = restore !== undefined && spec.name === READ_MODEL;
-    // Planned promotions undo nothing, so a history that only they have passed stays true.
+    // A planned promotion of a standby undoes no records, so a history stays valid if only such promotions have happened since.
     if (isHistory && (position ?? 0) + 1 < (restore.completeSince ?? Number.POSITIVE_INFINITY)) return refused(HISTORY_BEFORE_RESTORE);
     this.#position = recalled.position > 0 ? recalled.position : recalled.start;
     if (restore !== undefined) {
       if (position !== undefined && position < restore.cutPosition) this.#countMissed(position + 1, restore.cutPosition);
-      // The positions in between never had records. The next one tells the target's readers of the restore.
+      // A restore skips positions, which never had records. Go on with the record that tells the target's readers of the restore.
       this.#position = Math.max(recalled.position, restore.position - 1);
     }
     this.#durablePosition = this.#position;
@@ -308,7 +317,7 @@ export class PartitionFeed {
     }
   }
 
-  /** `needsState`: the target lacks the last records of the former timeline, which this log does not have. */
+  /** `needsState`: begin with a snapshot, because the target lacks records from before a restore, which this log does not have. */
   async #run(signal: AbortSignal, needsState: boolean): Promise<void> {
     const { source, timers, batch, clock } = this.#parts;
     let collectedBytes = 0;

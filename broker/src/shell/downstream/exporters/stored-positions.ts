@@ -113,7 +113,10 @@ export class StoredPositions {
     return stored;
   }
 
-  /** Returns undefined if there is no such file, and 0 if it says nothing: the exporter is not new then. */
+  /**
+   * Returns undefined if there is no such file. An unreadable file gives 0, so that the exporter repeats records instead of starting as a
+   * new one, which could skip some.
+   */
   #read(kind: 'position' | 'start', partitionId: number): number | undefined {
     const path = this.#path(kind, partitionId);
     let reason = 'it has no position';

@@ -1,4 +1,4 @@
-/** Tells the broker that a target has not got the records that it had. */
+/** Errors by which an exporter tells the broker that its target, the system that it writes to, does not hold what the broker expects. */
 
 /**
  * Something else has written into the target, such as another leader, or it has lost its last records. An

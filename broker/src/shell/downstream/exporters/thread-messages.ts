@@ -10,7 +10,7 @@ export interface ThreadSettings {
   readonly folder: string;
   readonly clusterId: number;
   readonly brokerVersion: string;
-  /** See `TrustedTime`. Undefined for a single broker, whose clock nobody can confirm. */
+  /** Shared memory with the latest time that a majority of the brokers has confirmed. Undefined for a single broker. */
   readonly trustedTime: SharedArrayBuffer | undefined;
 }
 
@@ -34,9 +34,9 @@ export type ToThread =
   /** Only for an exporter of alerts. */
   | { readonly kind: 'unserved'; readonly types: readonly UnservedJobs[] }
   | { readonly kind: 'failing'; readonly types: readonly FailingJobs[] }
-  /** Open a partition, and answer with its position. `feedId`: see {@link FromThread}. */
+  /** Open a partition, and answer with its position. The thread repeats `feedId` in its messages about this export. */
   | { readonly kind: 'open'; readonly partition: ExportedPartition; readonly feedId: number }
-  /** See `PartitionExport.skip`. */
+  /** If a batch is failing, write its first failing record to the dead-letter file, and go on. */
   | { readonly kind: 'skip'; readonly partitionId: number }
   | {
       readonly kind: 'records';
@@ -58,7 +58,7 @@ export type FromExport = { readonly partitionId: number } & (
       readonly completeSinceMs: number | undefined;
       readonly erasureProblem?: string | undefined;
     }
-  /** See `TargetChanged`. The thread exports no more of the partition. */
+  /** The target does not hold the expected records. The thread stops exporting the partition until it is opened again. */
   | { readonly kind: 'changed'; readonly reason: string }
   /** Records with so many bytes were exported. */
   | {

@@ -4,7 +4,7 @@ import type { QueryProblem } from './queries.ts';
 
 /** Smaller answers do not count, so that look-ups go on beside large exports. In bytes. */
 const LARGE_BYTES_MIN = 256 * 1024;
-/** Of the heap or the container. An answer is in memory as rows, as text and as bytes. */
+/** The share of the heap or the container that answers may use. It is small, because each is in memory as rows, as text and as bytes. */
 const MEMORY_SHARE = 1 / 16;
 
 const REFUSAL: QueryProblem = {

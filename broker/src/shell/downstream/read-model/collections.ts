@@ -4,6 +4,9 @@
  *
  * Names and values are those of the REST API of Camunda 8 (version 8.9), so an item is also an
  * answer of that API. Fields that it does not have are marked as ours.
+ *
+ * The read model is the database of running and finished instances that answers queries. "Ours" in a comment marks such an extension. A
+ * field that is `filterOnly` can be searched by, but is not returned.
  */
 
 import { BATCH_OPERATION_STATES, BATCH_OPERATION_TYPES } from '../../../core/protocol/values/batch-operation.ts';
@@ -23,7 +26,7 @@ export const JOB_LOG_LINES_MAX = 1_000;
 
 /** The state of a process instance or of an element instance. */
 export const INSTANCE_STATES = ['ACTIVE', 'COMPLETED', 'TERMINATED'] as const;
-/** SUSPENDED is not stored: see `queries/suspension-sql.ts`. */
+/** SUSPENDED is not stored. Queries derive it from the table of suspensions, in `queries/suspension-sql.ts`. */
 export const PROCESS_INSTANCE_STATES = [...INSTANCE_STATES, 'SUSPENDED'] as const;
 /** The state of a job: its last event. CREATED and RETRIES_UPDATED jobs wait for a worker. */
 export const JOB_STATES = [
@@ -36,7 +39,7 @@ export const JOB_STATES = [
   'ERROR_THROWN',
   'MIGRATED',
 ] as const;
-/** Stored states of a job that is parked, and of one that is offered again after any pause. Items show them as CREATED. */
+/** Stored states of a job that is parked (its handler sleeps or waits), and of one offered again after a pause. Items show CREATED. */
 export const PARKED_JOB = 100;
 export const UNPARKED_JOB = 101;
 /** Is added to the stored state of a job while it backs off. */
@@ -56,7 +59,7 @@ export const USER_TASK_STATES = [
 export const BATCH_ITEM_STATES = ['ACTIVE', 'COMPLETED', 'FAILED', 'CANCELED'] as const;
 
 const tenantId = text;
-/** That of the instance. */
+/** The business id of the item's process instance. */
 const businessId = filterOnly(nullable(text));
 const batchOperationType = enumValue(BATCH_OPERATION_TYPES, [
   'DELETE_DECISION_DEFINITION',
@@ -140,7 +143,7 @@ export const collections = {
     processInstanceKey: key,
     rootProcessInstanceKey: key,
     tenantId,
-    /** Ours, for erasures: see `projection/former-values.ts`. */
+    /** Ours: fingerprints of ids in the variable's overwritten values, so that an erasure of personal data still finds the instance. */
     formerValues: filterOnly(nullable(text)),
   },
   incidents: {
@@ -201,9 +204,9 @@ export const collections = {
     timeoutCount: integer,
     /** Ours: the number of the attempt that runs or has completed it, or else of the next one. */
     attempt: integer,
-    /** Ours: it waits for an open entry of its journal, and not for a worker. */
+    /** Ours: its handler waits for a sleep, a message or a call, so the job needs no worker at present. */
     isParked: flag,
-    /** Ours: null after its end. */
+    /** Ours: what the open job is doing, such as waiting or running. Null after its end. */
     phase: nullable(enumValue(JOB_PHASES)),
     /** Ours: when that phase began. After the end: when its last worker got it, if that is known. */
     phaseStartTime: nullable(date),
@@ -458,7 +461,7 @@ export const collections = {
     plan: json,
     /** Ours. Null: the items belong to several processes. */
     processDefinitionId: nullable(text),
-    /** Ours: the operation in another cluster that a proxy has made this one a part of. Its key with 19 digits. */
+    /** Ours: if a proxy has split an operation over several clusters, the key of the main operation, padded to 19 digits. */
     partOf: filterOnly(nullable(text)),
   },
   batchOperationItems: {

@@ -39,7 +39,7 @@ export function isDamage(error: unknown): boolean {
 
 interface Compiled {
   readonly statement: StatementSync;
-  /** See `withTextsAsBytes`. */
+  /** Whether the query was wrapped to return texts as bytes, so that invalid UTF-8 is noticed. Its rows must then be decoded. */
   readonly isEncoded: boolean;
 }
 
@@ -136,14 +136,19 @@ export class SqlDatabase implements Database {
     if (this.#connection.isOpen) this.#connection.close();
   }
 
-  /** SQLite has no code for this error, and a query can fail before it gets to a checksum. */
+  /**
+   * Whether a "malformed JSON" error comes from a damaged stored input of a run. SQLite has no result code for that, and a query can fail
+   * this way before it reaches the checksum.
+   */
   #hasMalformedDocument(error: unknown): boolean {
     if (!String(error).includes('malformed JSON') || this.get('SELECT 1 FROM meta WHERE name = ?', [HAS_RUN_DOCUMENTS]) === undefined)
       return false;
     return this.get(MALFORMED_DOCUMENT) !== undefined;
   }
 
-  /** Each partition has a connection, and they take turns. Few pages are needed again, and the system still has those. */
+  /**
+   * Frees SQLite's page cache. Each partition has a connection, few pages are needed again, and the operating system still caches those.
+   */
   #releasePages(): void {
     this.exec('PRAGMA shrink_memory');
   }

@@ -6,7 +6,9 @@ import type { Sql, SqlRow, Statement } from './statements.ts';
 
 /** The columns of a table. */
 export interface Columns {
-  /** Columns that are different in most rows, with the key. One that often has the value of another stands behind it. */
+  /**
+   * Columns that differ in most rows, including the key. List one that often equals another right after it: the value is then sent once.
+   */
   readonly own: readonly string[];
   /** Columns that many rows of a transaction have in common. */
   readonly common: readonly string[];
@@ -34,9 +36,9 @@ export interface Dialect {
   readonly locking: string;
   /** Whether a search needs to know how many rows have a value, because the database does not estimate it. */
   readonly needsFrequentValues: boolean;
-  /** Whether it uses `variable-packs.ts` and `run-documents.ts`, whose statements are those of SQLite. They save CPU only there. */
+  /** Whether several variables may share one row (`variable-packs.ts`, `run-documents.ts`). That saves CPU only with SQLite. */
   readonly packsVariables: boolean;
-  /** Whether it uses `variable-checksums.ts`. PostgreSQL can check its own pages. */
+  /** Whether values get checksums, to notice a damaged file. PostgreSQL can check its own pages. */
   readonly needsChecksums: boolean;
   /** Name of the function that returns where a text contains another one, or 0. */
   readonly indexOf: string;

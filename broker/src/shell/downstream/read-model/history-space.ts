@@ -6,9 +6,9 @@ import { SqlDatabase } from './database.ts';
 import type { Retention } from './retention.ts';
 import type { Database } from './statements.ts';
 
-/** The share of the disk's reserve that the history never takes. A start needs it, and so does deleting history. */
+/** The share of the disk's reserve (space that the broker keeps free) that the history never uses. A restart and deletions need it. */
 const UNTOUCHED_RESERVE_SHARE = 1 / 8;
-/** So many bytes of records are written even then, because they may be those of a deletion. */
+/** So many bytes of records are written even on a full disk, because they may be those of a deletion. */
 const OVERDRAFT_BYTES_MAX = 256 * 1024;
 /** The share of the free space that records may take before a checkpoint. Until then they are on the disk three times. */
 const UNSYNCED_SHARE = 1 / 64;
@@ -20,7 +20,7 @@ const UNUSED_BYTES_MIN = 256 * 1024;
 const SLICE_BYTES = 4 * 1024 * 1024;
 /** With less free space, write-ahead logs are cut off. Otherwise they keep their size, because growing slows the writes. */
 const ROOMY_BYTES = 1024 ** 3;
-/** A target for the free space is at least so many reserves, so that the broker takes work when it is reached. */
+/** The target for free space is at least this multiple of the reserve, so that the broker accepts work once the target is reached. */
 const TARGET_RESERVES_MIN = 3;
 /** `PRAGMA auto_vacuum` of a file that can shrink. */
 const INCREMENTAL = 2;
@@ -47,7 +47,7 @@ export class HistorySpace {
     return UNSYNCED_SHARE * space.freeBytes;
   }
 
-  /** Limits the size by what the disk lacks of `freePercent`. Pages that are unused already count as free. */
+  /** Adds a size limit to `retention` if the disk has less than `freePercent` free. The history's unused pages count as free. */
   limit(retention: Retention, freePercent: number, databases: readonly Database[]): Retention {
     if (freePercent === 0) return retention;
     const space = this.#measure();

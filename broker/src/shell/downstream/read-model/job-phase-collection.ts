@@ -1,4 +1,4 @@
-/** The phases of jobs, and the collection of those that have ended. `collections.ts` explains how a collection is declared. */
+/** The phases of a job (waiting, running, ...), and the fields of the history's collection of past phases, which queries can search. */
 import { date, enumValue, integer, key, nullable, text } from './field.ts';
 
 /** What an open job does. SLEEPING: it is parked or delayed. STOPPED: it has an incident. */
@@ -8,13 +8,15 @@ export const RUN_ENDS = ['FAILED', 'TIMED_OUT', 'GIVEN_BACK', 'PARKED', 'ERROR_T
 /** The history keeps so many phases of a job: the latest ones. */
 export const JOB_PHASES_MAX = 2_000;
 
-/** The SQL for the attempt of a job's last RUNNING phase that has ended; null if there is none. */
+/** The SQL for the attempt number of a job's last finished RUNNING phase; null if there is none. The arguments are SQL, too. */
 export function attemptOfLastLease(phases: string, instance: string, job: string): string {
   return `(SELECT p.attempt FROM ${phases} p WHERE p.instance = ${instance} AND p.job = ${job}
     AND p.phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY p.key DESC LIMIT 1)`;
 }
 
-/** It has no item for the waits between them, nor for the last phase, so a job that succeeds at once has none. */
+/**
+ * One item for each finished phase. Waits for a worker have no item, nor has a job's last phase, so a job that succeeds at once has none.
+ */
 export const jobPhases = {
   phaseKey: key,
   phase: enumValue(JOB_PHASES),

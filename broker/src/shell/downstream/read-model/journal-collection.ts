@@ -1,4 +1,7 @@
-/** The collection of the entries of journals. `collections.ts` explains how a collection is declared. */
+/**
+ * The fields of the history's collection of journal entries. A job's journal records the durable steps, sleeps, waits and calls of its
+ * handler, with their results.
+ */
 import { ENTRY_KINDS } from '../../../core/protocol/values/journal.ts';
 import { date, enumValue, flag, integer, key, nullable, text } from './field.ts';
 
@@ -11,7 +14,7 @@ export const journalEntries = {
   name: text,
   occurrence: integer,
   state: enumValue(ENTRY_STATES),
-  /** Its place among the settled entries of its job, from 1. */
+  /** The order in which the entry got its outcome among those of its job, from 1. */
   order: nullable(integer),
   startTime: date,
   endTime: nullable(date),
@@ -32,5 +35,8 @@ export const journalEntries = {
   tenantId: text,
 } as const;
 
-/** The entries whose value is cut. `outline`: the whole JSON with its long strings emptied; null if it is from before feature level 4. */
+/**
+ * The entries whose value is stored truncated. `outline` is the full JSON with its long strings emptied, so that an erasure of personal
+ * data can still find ids in it. It is null for entries from before feature level 4.
+ */
 export const cutEntries = { entryKey: key, outline: nullable(text), processInstanceKey: key, tenantId: text } as const;

@@ -1,4 +1,7 @@
-/** The parts of a JSON text that can identify somebody: its numbers, and its strings that are not empty. */
+/**
+ * Finds the parts of a JSON text that can identify a person: its numbers, and its strings that are not empty. An erasure of personal data
+ * searches by them. Where the history drops a value, it keeps an outline (the JSON without long strings) or fingerprints (hashes) of them.
+ */
 import { hash } from 'node:crypto';
 import { comparedForms } from './json-value.ts';
 
@@ -6,7 +9,7 @@ import { comparedForms } from './json-value.ts';
 const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|-?\d[\d.eE+-]*|[{}]/g;
 
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
-/** The longest string that an outline keeps, as JSON writes it. It is that of the codec's subjects. */
+/** The longest string that an outline keeps, in JSON characters. The clients' payload codec has the same limit for the id of a person. */
 export const OUTLINED_LENGTH_MAX = 256;
 
 /** Hexadecimal digits of a fingerprint. The first ones depend only on the path. */
@@ -16,7 +19,7 @@ export const PATH_DIGITS = 4;
 export interface JsonId {
   /** The names of the members around it, each behind a dot. Lists add nothing. */
   readonly path: string;
-  /** As a business id would have it, so 17 and "17" are the same. */
+  /** The value as plain text, so that 17 and "17" are the same id. */
   readonly text: string;
 }
 
@@ -41,7 +44,7 @@ export function outlineOf(json: string): string {
   return json.replace(STRING, (quoted) => (quoted.length - 2 > OUTLINED_LENGTH_MAX ? '""' : quoted));
 }
 
-/** It is stored, so it must never change. */
+/** A hash of an id and its path. Fingerprints are stored, so this function must never change. */
 export function fingerprintOf({ path, text }: JsonId): string {
   return (hash('sha256', path).slice(0, PATH_DIGITS) + hash('sha256', `${path}\n${text}`)).slice(0, FINGERPRINT_DIGITS);
 }

@@ -46,7 +46,7 @@ export function comparedForms(json: string): ComparedForms {
   return plain === null ? NONE : { plain, digest: null };
 }
 
-/** See {@link ComparedForms.plain}. */
+/** Returns a JSON text without needless escapes, or a number in plain decimal digits. Null if the text has that form already. */
 export function plainForm(json: string): string | null {
   const text = json.trim();
   const plain = isContainer(text) || text.startsWith('"') ? withPlainStrings(text) : plainNumber(text);

@@ -1,6 +1,8 @@
 /**
  * Answers queries about the partitions whose history this broker writes: those that it has a replica of, or
  * those that it leads if all brokers write into one database.
+ *
+ * The history is the database that an exporter fills from the log. A query can first wait until it has reached a given position.
  */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { Partition, PartitionStatus } from '../../partition/replica/partition.ts';
@@ -43,7 +45,7 @@ export interface LocalAnswersParts {
 export interface PartialAnswer {
   /** In the order of the partitions. */
   readonly answers: readonly Answers[keyof Answers][];
-  /** See `Freshness`. */
+  /** How long the oldest record that the answer lacks has been committed, in milliseconds. */
   readonly behindMs: number;
   readonly completeSinceMs: number | undefined;
 }
@@ -55,9 +57,9 @@ export class LocalAnswers {
   readonly #partitions = new Map<number, Attached>();
   /** Partitions whose history is not there yet. */
   readonly #waiting = new Set<number>();
-  /** By partition, the position that the history must reach once after its start; 0 while that is not known. */
+  /** By partition, the position that the history must first reach before a follower answers from it; 0 while that is not known. */
   readonly #goals = new Map<number, number>();
-  /** They count as readers of all partitions. */
+  /** Listeners for changes. While there are any, all partitions count as being read, so records reach the history without a long delay. */
   readonly #listeners = new Set<() => void>();
   /** Queries that wait for a position. */
   readonly #waits = new Set<() => void>();
@@ -89,7 +91,10 @@ export class LocalAnswers {
     return role === 'leader' || this.#hasCaughtUp(attached) || this.#parts.isLedByOther?.(partitionId) !== true;
   }
 
-  /** A replica votes as soon as it has the log. Its history may then be empty, or about to be replaced by a copy. */
+  /**
+   * Whether the history has caught up with the log once since its start. A replica votes as soon as it has the log, when its history may
+   * still be empty, or about to be replaced by a copy.
+   */
   #hasCaughtUp({ partition, source, numbers: { number, partitionId } }: Attached): boolean {
     const known = this.#goals.get(number);
     if (known === undefined) return true;
@@ -100,13 +105,13 @@ export class LocalAnswers {
 
   /** Says what other brokers can copy of a partition. */
   async history(number: number): Promise<GivenHistory | Problem> {
-    // All brokers share one that is not in files.
+    // A history in PostgreSQL is shared by all brokers, so there is nothing to copy.
     const isInFiles = this.#parts.exporter.settings.spec.isForAllReplicas;
     if (!isInFiles || this.#waiting.has(number)) return { position: 0, completeSinceMs: 0 };
     const numbers = this.#partitions.get(number)?.numbers;
     const position = numbers === undefined ? 0 : this.#parts.exporter.position(numbers.partitionId);
     if (numbers === undefined || position === 0) return { problem: 'the read model is starting' };
-    // Each answer says since when it is complete.
+    // Any query will do, because each answer says since when the history is complete.
     const query = { kind: 'get', collection: 'processInstances', key: '0' } as const;
     const { answers, completeSinceMs = 0 } = await this.#thread.ask({ partitions: [numbers], query, visible: undefined });
     return isProblem<QueryProblem>(answers) ? answers : { position, completeSinceMs };
@@ -139,7 +144,7 @@ export class LocalAnswers {
     await this.#thread.close(this.#parts.timers, this.#parts.exporter.settings.spec.closeMs);
   }
 
-  /** See `Freshness`. */
+  /** The largest lag of the history over this broker's partitions, in milliseconds. */
   get behindMs(): number {
     return Math.max(0, ...this.#parts.exporter.status().partitions.map((partition) => partition.behindMs));
   }
@@ -157,7 +162,10 @@ export class LocalAnswers {
     return isProblem<QueryProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
   }
 
-  /** Tells the feeds of some partitions that they have a reader. Returns what they have held back while they had none. */
+  /**
+   * Tells the exporter that these partitions are being read. It batches records for longer while nobody reads, so this returns the
+   * positions that the reader should wait for.
+   */
   #read(numbers: readonly number[] = [...this.#partitions.keys()]): readonly (CatchUp & { readonly partitionId: number })[] {
     const asked = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
     return asked.flatMap(({ partitionId }) => {

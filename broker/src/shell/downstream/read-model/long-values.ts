@@ -1,6 +1,7 @@
 /**
- * Calls and mappings copy variables, so from feature level 2 a long value is a row of its own, which its variables share. Each
- * keeps the beginning for the index. The row never changes, and is deleted with its last variable.
+ * Stores long values of variables once. Calls and mappings copy variables, so from feature level 2 a long value has a row in the table
+ * `long_value`, which all its copies share. Each variable keeps the value's beginning, for the index. The shared row never changes, and is
+ * deleted with its last variable.
  */
 import { change, type Sql, type Statement } from './statements.ts';
 

@@ -112,7 +112,10 @@ export class MergedReadModel implements ReadModel {
     return this.source.ask(query, options) as Promise<Gathered<K> | QueryProblem>;
   }
 
-  /** Instances of all partitions pass an element, also of those without such an incident. They do not answer for the group. */
+  /**
+   * Sets when each error group's element last completed. A partition without such an incident returns no group, although its instances pass
+   * the element too, so all partitions are asked again.
+   */
   async #withLastCompletions(errors: readonly ErrorGroup[], options: QueryOptions): Promise<readonly ErrorGroup[] | QueryProblem> {
     const lastCompletions = new Map<string, string | null>();
     for (const processDefinitionKey of new Set(errors.map((group) => group.processDefinitionKey))) {

@@ -6,7 +6,9 @@ import { query, type Statements } from './statements.ts';
 
 /** Instances that one transaction measures: some milliseconds of work. */
 const INSTANCES_PER_SLICE = 1_000;
-/** A finished estimate is only added to for so long, per instance in it. So a large backlog is rarely measured again. Milliseconds. */
+/**
+ * How long a finished estimate is only extended by new instances, in milliseconds per instance. So a large backlog is rarely measured anew.
+ */
 const VALID_MS_PER_INSTANCE = 1;
 /** The most that a long text leaves unused in its pages, in bytes. */
 const SLACK_BYTES_MAX = 2_048;

@@ -33,7 +33,10 @@ export class PartitionAnswers implements AnswerSource {
   readonly #othersBehindMs = new Map<number, number>();
   /** Since when the last answer about each partition was complete. Without an entry: it had all. */
   readonly #completeSinceMs = new Map<number, number>();
-  /** See `ReadModel.revealed`. By partition, until a query has waited for it. */
+  /**
+   * By partition, the highest position of which a client has already seen the effect, such as a run's outcome from the leader. The next
+   * query waits for the history to reach it, so that it does not show an older state.
+   */
   readonly #revealed = new Map<number, PositionToken>();
 
   constructor(parts: PartitionAnswersParts) {
@@ -91,7 +94,7 @@ export class PartitionAnswers implements AnswerSource {
     return this.#parts.local?.onChange(listener) ?? (() => undefined);
   }
 
-  /** Returns a query as the partitions get it. */
+  /** Replaces conditions on batch operations with the keys of their instances, because only one partition has the operations' items. */
   async #withBatchInstances(query: Query, options: QueryOptions): Promise<Query | QueryProblem> {
     const prepared = (filter: unknown): Promise<object | QueryProblem> =>
       withBatchInstances(filter, async (batchOperationKey) => {

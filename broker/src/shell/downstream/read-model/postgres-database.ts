@@ -53,7 +53,7 @@ export class PostgresDatabase implements Database {
   readonly #prepared = new Map<string, string>();
   /** Behind a pooler, a statement that one transaction has prepared is missing in the next one. */
   #isPooled = false;
-  /** The last transaction had a character that the encoding of the database lacks. Its repetition writes escapes. */
+  /** The last transaction had a character that the database's encoding lacks, so its retry writes non-ASCII characters as escapes. */
   #mustEscape = false;
 
   constructor(pool: PostgresPool, schema: string) {
@@ -126,7 +126,7 @@ export class PostgresDatabase implements Database {
           next = statements.next(hasRows ? (await answer).rows : NO_ROWS);
         }
         await send('COMMIT');
-        // A transaction in which something failed is not committed, and the server says so only before.
+        // PostgreSQL answers the COMMIT of a failed transaction without an error, and rolls back. So the earlier failure must be thrown.
         if (failure !== undefined) throw failure;
         return next.value;
       });

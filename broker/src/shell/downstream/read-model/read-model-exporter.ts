@@ -36,7 +36,7 @@ export function createExporter(context: ExporterContext): Exporter {
   const space = url === undefined ? new HistorySpace(systemPlatform.disk, folder) : undefined;
   const deleting = keepDeleting(writers, space, context);
   const erasureProblems = new Map<number, string | undefined>();
-  /** The position of an erasure is reported only after this, so it tells that the files are clean. */
+  /** Rewrites the files if an erasure of personal data has asked for that. The position is reported afterwards, so it proves them clean. */
   const historyOf = async (writer: ReadModelWriter, partitionId: number) => {
     const place = { folder, partitionId, log };
     if (writer.needsRewrite)
@@ -51,7 +51,7 @@ export function createExporter(context: ExporterContext): Exporter {
       await closeWriter(writers, partitionId);
       const writer = url === undefined ? await openHistoryFile({ folder, partitionId, log }, number) : await openSchema(url, number);
       writers.set(partitionId, writer);
-      // A file in the data folder belongs to its log.
+      // A file in the data folder always belongs to this log. Only a shared database must be compared with it.
       const knownRecord = url === undefined ? undefined : writer.knownRecord;
       return { position: writer.position, knownRecord, ...(await historyOf(writer, partitionId)) };
     },

@@ -28,7 +28,7 @@ const ROWS_MAX = 20_000;
 /** Names in the table `meta`. */
 const TERM = 'term';
 const PARTITION = 'partition';
-/** See `ReadModelWriter.#mark`. */
+/** The name under which `meta` has the current writer and its number of batches. It detects another writer, and a repeated batch. */
 const WRITER = 'writer';
 /** Position and time of a record, see {@link KnownRecord}. */
 const RECORD = 'record';
@@ -84,7 +84,10 @@ export class ReadModelWriter {
     return this.#database;
   }
 
-  /** Whether the last batch has asked for a new file; before the first one, whether a former writer has left that undone. */
+  /**
+   * Whether the files must be rewritten, because an erasure of personal data has left deleted bytes in them. It is true after the batch
+   * with the erasure, and at the start if a former writer has left that undone.
+   */
   get needsRewrite(): boolean {
     return this.#tables.marks.has(NEEDS_REWRITE);
   }
@@ -98,17 +101,17 @@ export class ReadModelWriter {
     return this.#durablePosition;
   }
 
-  /** See `ExportResult`. */
+  /** Finished instances that ended before this time may be missing, in milliseconds since 1970. 0: none are. */
   get completeSinceMs(): number {
     return this.#completeSinceMs;
   }
 
-  /** The age of the youngest instance that the last slice has deleted before its time, for size. Undefined: there was none. */
+  /** If the last deletion has removed instances early to save space: the age of the youngest of them. Otherwise undefined. */
   get shortenedToMs(): number | undefined {
     return this.#shortenedToMs;
   }
 
-  /** Tells the log of this database from others. Undefined: it is empty, or has only a snapshot. */
+  /** A recent record, by which the broker checks that this database belongs to its log. Undefined: it is empty, or has only a snapshot. */
   get knownRecord(): KnownRecord | undefined {
     return this.#knownRecord;
   }
@@ -137,7 +140,9 @@ export class ReadModelWriter {
     return Number((await this.database.transaction(remembered())).get(POSITION) ?? 0) < this.#position;
   }
 
-  /** See `deleteSlice`. It also rolls up the sums over time. */
+  /**
+   * Deletes one slice of expired history, and merges old time-series rows into longer intervals. Resolves with whether there may be more.
+   */
   deleteOld(retention: Retention, nowMs: number, partitions: number): Promise<boolean> {
     return this.database.transaction(this.#deleteOld(retention, nowMs, partitions));
   }
@@ -169,7 +174,7 @@ export class ReadModelWriter {
     return this.#tables.variables.hasChecksums ? this.#checkedDialect : this.database.dialect;
   }
 
-  /** What the database has after so many batches of this writer. */
+  /** The value of `WRITER` in the database after so many batches of this writer. */
   #mark(batches: number): string {
     return `${this.#name}/${batches}`;
   }
@@ -202,7 +207,7 @@ export class ReadModelWriter {
     yield remember(WRITER, this.#mark(this.#batches + 1));
     this.#completeSinceMs = Number(known.get(COMPLETE_SINCE) ?? 0);
     this.#tables.marks = new Set(known.keys());
-    // Only a further erasure tries again.
+    // A rewrite that has failed is not repeated with each batch, but only after a further erasure.
     this.#tables.marks.delete(NEEDS_REWRITE);
     this.#tables.variables.hasChecksums = hasChecksums(dialect, known);
     this.#tables.variables.documents.areKept = hasDocuments(dialect, known);
@@ -212,7 +217,8 @@ export class ReadModelWriter {
     if (!isSnapshot) yield* checkTerm(term, Number(known.get(TERM) ?? 0));
     const nowMs = systemPlatform.clock.nowMs();
     if (isSnapshot && !this.#isInSnapshot) yield* beginSnapshot(dialect, nowMs);
-    // The first partition speaks for all, since an old release begins an added one at the first level.
+    // Old feature levels did not record when references to externally stored payloads ended, so note that any may have ended by now. Only
+    // partition 1 decides this, because an old release begins each added partition at the first level.
     if (!isSnapshot && this.#position === 0 && this.#tables.partition % PARTITIONS_PER_CLUSTER === 1 && beginsOldLog(packed))
       yield noteReleases(dialect, [ANY_OBJECT], nowMs);
     for (const piece of packed) {
@@ -245,7 +251,8 @@ export class ReadModelWriter {
   *#deleteOld(retention: Retention, nowMs: number, partitions: number): Statements<boolean> {
     const { dialect } = this.database;
     this.#shortenedToMs = undefined;
-    // Before the first batch, a shared database can turn out to belong to another cluster. A file on a full disk gets no batch.
+    // Delete nothing from a shared database before the first batch: it may yet turn out to belong to another cluster. A local file is
+    // cleaned up anyway, because on a full disk it gets no batch.
     const known = this.#batches > 0 || this.database instanceof SqlDatabase ? yield* remembered(dialect.locking) : undefined;
     if (known?.get(WRITER) !== this.#mark(this.#batches)) return false;
     const hasOldSums = yield* this.#tables.sums.rollUp(dialect, nowMs);
@@ -256,13 +263,16 @@ export class ReadModelWriter {
   }
 }
 
-/** Whether a batch begins the timeline of a planned promotion, whose positions jump, and the history has all of the former one. */
+/**
+ * Whether a jump of positions is harmless: the batch begins the log after a standby's planned promotion, and the history has all records
+ * from before it.
+ */
 function followsCut({ packed: [piece] }: Batch, position: number): boolean {
   const first = piece && firstOf(piece);
   return first?.valueType === 'TIMELINE' && first.value.promotion === 'PLANNED' && first.value.cutPosition <= position;
 }
 
-/** Whether a log begins at a feature level that has no records of released objects. */
+/** Whether a log begins at a feature level that did not record the ends of references to externally stored payloads. */
 function beginsOldLog([piece]: readonly PackedRecords[]): boolean {
   const first = piece && firstOf(piece);
   return first !== undefined && (first.valueType !== 'PARTITION' || first.value.level < RELEASES_LEVEL);

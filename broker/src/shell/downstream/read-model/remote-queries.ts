@@ -40,7 +40,7 @@ export function remoteQueries(requests: PeerRequests, topology: ReplicaLocations
     const positions = after.map(({ partitionId, position }) => ({ partitionId, position: String(position) }));
     const request = { number, question: query, visible, timeoutMs, after: positions };
     const waitMs = ANSWER_MS_MAX + (after.length === 0 ? 0 : (timeoutMs ?? ANSWER_MS_MAX));
-    // The reason of a broker that has the history says more than silence, and silence more than a broker without it.
+    // Report the most telling failure: a refusal of a broker that has the history, then a broker's silence, then that nobody has it.
     let refusal: QueryProblem | undefined;
     let silence: string | undefined;
     for (const broker of topology.othersWith(id)) {

@@ -44,7 +44,7 @@ export class RetentionSchedule {
     let hasMore = await this.#deleteSlice();
     while (hasMore && !this.#isStopped && clock.monotonicMs() < endMs) hasMore = await this.#deleteSlice();
     if (this.#isStopped) return;
-    // The writes of a long pause do not count: their round would hold up the next ones for a second.
+    // Writes during the long pause do not lengthen the next round: it would block further writes for a second.
     this.#cancel = timers.schedule(hasMore ? PAUSE_MS : POLL_MS, () => void this.#round(hasMore ? this.#writingMs : 0));
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Functions that read the rows of one table. They are written out for its columns, once, for the reason that
- * `compile-shape.ts` gives: a loop over names costs several times as much. The names are our own.
+ * Generates the functions that read the rows of one table for an insert. They are compiled once from source text, because a loop over
+ * column names costs several times as much. The names come from our code, never from users. "Own" columns differ in most rows, and "common"
+ * ones are equal in many.
  */
 import type { Columns } from './dialect.ts';
 import type { SqlRow, SqlValue } from './statements.ts';
@@ -16,7 +17,7 @@ export interface RowAccess {
   readonly nullsOf: (row: SqlRow) => number;
   /** Returns the own columns that have the value of the one before them. */
   readonly repeatsOf: (row: SqlRow) => number;
-  /** Adds the values of the own columns to a list, without some. */
+  /** Adds the values of the own columns to a list, except those in the set `without`. */
   readonly addOwn: (values: SqlValue[], row: SqlRow, without: number) => void;
 }
 

@@ -1,6 +1,7 @@
 /**
- * From feature level 4, SQLite keeps the input and the result of a plain run as one row of `run_document` each, whose key is that of its
- * first variable. Queries take them apart. An input becomes ordinary variables when one of them changes.
+ * Stores the input and the result of a simple run (an enqueued job) as documents: one row of JSON each in `run_document`, which is cheaper
+ * than a row for each variable. Only SQLite does so, from feature level 4. A document's key is that of its first variable. Queries take
+ * documents apart in SQL. An input becomes ordinary variables when one of them changes.
  */
 import { crc32 } from 'node:zlib';
 import { RESULT_VARIABLE } from '../../../core/protocol/job-definition.ts';
@@ -11,13 +12,13 @@ import { query, type SqlRow, type Statements } from './statements.ts';
 /** A document may have megabytes. */
 export const DOCUMENTS_PER_READ = 16;
 
-/** Of the document `p`. The variables of an input have the keys behind that of their instance. */
+/** Whether the document `p` is an input, and not a result. The variables of an input have the keys right after that of their instance. */
 export const IS_INPUT = 'p.key = p.instance + 1';
 
 /**
- * The variables in documents, with the columns of `PACKED_VARIABLES`. The operator `->` keeps digits and escapes. `plains` lists the
- * plain forms of `json-value.ts`, and is null if none is needed. Digests are not stored: see `document-matches.ts`.
- * Without the one row `u` in between, SQLite 3.45 does not use the order of the documents, and sorts all variables for each page.
+ * The variables in documents, as a subquery that stands in for the table `variable`. `pack` is the document's key, and `slot` the member's
+ * index. The operator `->` keeps digits and escapes. `plains` lists the canonical texts of the members, and is null if all are canonical
+ * already. Without the one-row join `u`, SQLite 3.45 does not use the order of the documents, and sorts all variables for each page.
  */
 export const DOCUMENT_VARIABLES = `(SELECT p.key AS pack, s.rowid AS slot, p.key + s.rowid AS key, p.instance, p.instance AS scope,
   s.key AS name, CASE WHEN ${IS_INPUT} THEN p.document -> s.fullkey ELSE p.document END AS value, p.plains ->> s.rowid AS plain,
@@ -29,7 +30,7 @@ export const DOCUMENT_VARIABLES = `(SELECT p.key AS pack, s.rowid AS slot, p.key
 export const MALFORMED_DOCUMENT = `SELECT 1 FROM run_document p
   WHERE (${IS_INPUT} AND NOT json_valid(p.document)) OR NOT json_valid(coalesce(p.plains, '[]')) LIMIT 1`;
 
-/** Whether a database with these marks can have documents. */
+/** Whether a database can have documents. `marks`: the names in its table `meta`, which tell its schema upgrades. */
 export function hasDocuments(dialect: { readonly packsVariables: boolean }, marks: Pick<ReadonlySet<string>, 'has'>): boolean {
   return dialect.packsVariables && marks.has(HAS_RUN_DOCUMENTS);
 }

@@ -1,6 +1,6 @@
 /**
- * Brings the database in line with a snapshot of the state, when records are missing. What the
- * snapshot does not have has ended, but nobody knows when and how.
+ * Brings the history's database in line with a snapshot of the engine's state, when records are missing from the log. Whatever is open in
+ * the database and absent from the snapshot has ended, but nobody knows when and how.
  */
 
 import { BATCH_OPERATION_STATES } from '../../../core/protocol/values/batch-operation.ts';
@@ -10,7 +10,7 @@ import type { Dialect } from './dialect.ts';
 import { ENTRY_STATES } from './journal-collection.ts';
 import { change, type Statements } from './statements.ts';
 
-/** Bodies of multi-instance activities are not counted, see `element-counts.ts`. */
+/** Bodies of multi-instance activities are left out of the counts of elements, which count the instances inside them. */
 const BODY = ELEMENT_TYPES.indexOf('MULTI_INSTANCE_BODY');
 const ITEM_DONE = BATCH_ITEM_STATES.indexOf('COMPLETED');
 const WITHDRAWN = ENTRY_STATES.indexOf('WITHDRAWN');
@@ -22,7 +22,7 @@ const SET_ROOTS = `WITH RECURSIVE tree (key, root) AS (
     UNION ALL SELECT c.key, tree.root FROM tree JOIN instance c ON c.parent = tree.key)
   UPDATE instance SET root = tree.root FROM tree WHERE instance.key = tree.key AND instance.root != tree.root`;
 
-/** Forgets what only records can keep true. The snapshot tells it again. */
+/** Clears what may have changed unseen: incident counts, timers, suspensions and batch operations. The snapshot writes it again. */
 export function* beginSnapshot({ definition, temporary }: Dialect, nowMs: number): Statements<void> {
   yield change(definition(`CREATE ${temporary}TABLE IF NOT EXISTS present (key INTEGER PRIMARY KEY)`));
   yield change('DELETE FROM present');

@@ -11,7 +11,7 @@ const GROUPS_COMPARED = 64;
 /** A smaller group saves fewer values than its own statement costs. With hundreds of processes, most groups have one row. */
 const GROUP_ROWS_MIN = 4;
 
-/** Texts of statements that a table keeps. Packs of variables can have thousands of shapes. */
+/** Most statement texts that a table caches. The table in which several variables share a row can need thousands of different ones. */
 const TEXTS_MAX = 1_000;
 
 /** Numbers of rows in one statement. Each call of the driver costs as much as some rows, but a longer statement takes time to compile, and memory. */
@@ -20,12 +20,12 @@ const ROWS_PER_STATEMENT = [16, 4, 1];
 const MANY_ROWS_MIN = 256;
 const MANY_ROWS_PER_STATEMENT = [64, ...ROWS_PER_STATEMENT];
 
-/** See `Dialect.pieces`. */
+/** Splits rows into groups for multi-row statements. Only a few sizes occur, so few statements are compiled. */
 export function sqlitePieces<T>(rows: readonly T[]): readonly (readonly T[])[] {
   return piecesOf(rows, rows.length < MANY_ROWS_MIN ? ROWS_PER_STATEMENT : MANY_ROWS_PER_STATEMENT);
 }
 
-/** Rows that are equal in the common columns. The numbers have a bit for each own column. */
+/** Rows that are equal in the "common" columns. `nulls` and `repeats` have a bit for each of the other, "own" columns. */
 interface Group {
   readonly first: SqlRow;
   readonly rows: SqlRow[];
@@ -40,7 +40,7 @@ export class SqliteInsertion {
   readonly #table: string;
   readonly #columns: Columns;
   readonly #access: RowAccess;
-  /** The texts, by the number of rows and by what is not handed over. Most tables have some dozens. */
+  /** The statement texts, by the number of rows and by the columns that need no parameter. Most tables have some dozens. */
   readonly #texts = new Map<string, string>();
 
   constructor(table: string, columns: Columns) {

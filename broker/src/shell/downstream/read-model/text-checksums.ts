@@ -1,4 +1,7 @@
-/** From feature level 4, the texts and files that users give the history have a CRC-32 beside them, as variables do. */
+/**
+ * From feature level 4, the texts and files that users give the history have a CRC-32 beside them, because SQLite does not notice a changed
+ * bit.
+ */
 import { crc32 } from 'node:zlib';
 import type { CollectionName } from './collections.ts';
 import type { Columns, Dialect } from './dialect.ts';
@@ -52,7 +55,10 @@ export function checkText(row: SqlRow, column: string, field = column): void {
   if (checksum !== null && checksum !== textChecksum(row[field])) throw damageError(`a value of '${field}' does not match its checksum`);
 }
 
-/** Returns a dialect that adds the checksums to the rows that it inserts and updates, and the column of `outcome-check.ts`. */
+/**
+ * Returns a dialect that adds the checksums to the rows that it inserts and updates. It also inserts an instance's `has_result`, which lets
+ * a lost result show as damage.
+ */
 export function withChecksums(dialect: Dialect): Dialect {
   // A dialect keeps its statements by the identity of their columns.
   const widened = new WeakMap<Columns, Columns>();

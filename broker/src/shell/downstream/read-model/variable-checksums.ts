@@ -9,7 +9,7 @@ const KNOWN_NAME_LENGTH_MAX = 256;
 
 const nameChecksums = new Map<string, number>();
 
-/** Whether a database with these marks has checksums. Rows from before the upgrade have null. */
+/** Whether a database has checksums. `marks`: the names in its table `meta`. Rows from before the upgrade have a null checksum. */
 export function hasChecksums(dialect: { readonly needsChecksums: boolean }, marks: Pick<ReadonlySet<string>, 'has'>): boolean {
   return dialect.needsChecksums && marks.has(HAS_CHECKSUMS);
 }

@@ -1,7 +1,8 @@
 /**
- * Variables that are written after their instance has ended never change. From feature level 3, those with consecutive keys share a
- * row of `variable_pack`, whose key is that of the first. In place of an index entry for each, `packed_value` has one row for each
- * name and value of a write, with the list of its instances. `variable_slot` has the numbers of a pack's places.
+ * Stores several variables in one SQLite row, which saves CPU. Variables that are written after their instance has ended never change. From
+ * feature level 3, those with consecutive keys share a pack: a row of `variable_pack`, whose key is that of the first. In place of an index
+ * entry for each, `packed_value` has one row for each name and value in a write, with the list of its instances. `variable_slot` holds the
+ * numbers 0 to 7, to unpack a row by a join.
  */
 import { INDEXED_CHARACTERS } from './long-values.ts';
 import { HAS_VARIABLE_PACKS } from './meta.ts';
@@ -29,7 +30,7 @@ export const PACKED_VALUES = 'packed_value w CROSS JOIN json_each(w.instances) m
 /** What `packed_value` has of the variable `v`. Objects and lists are not searched by an index, so only their names count. */
 export const INDEXED_START = `CASE WHEN v.digest IS NULL THEN substr(v.value, 1, ${INDEXED_CHARACTERS}) ELSE '' END`;
 
-/** Whether a database with these marks can have packs. */
+/** Whether a database can have packs. `marks`: the names in its table `meta`, which tell its schema upgrades. */
 export function hasPacks(dialect: { readonly packsVariables: boolean }, marks: Pick<ReadonlySet<string>, 'has'>): boolean {
   return dialect.packsVariables && marks.has(HAS_VARIABLE_PACKS);
 }

@@ -1,4 +1,4 @@
-/** For callers inside the broker that add to the filter of a client, or need more than a page. */
+/** Helpers for searches of the history inside the broker: combining a client's filter with another, and reading all pages of a search. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { CollectionName, Item } from './collections.ts';
 import type { Filter, QueryOptions, QueryProblem, ReadModel, Search } from './queries.ts';

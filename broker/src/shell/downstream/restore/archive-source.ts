@@ -1,4 +1,10 @@
-/** Finds what an archive has for a time, and says what is missing if it has nothing. */
+/**
+ * Selects what a restore to a given time reads from an archive (a cluster's continuous backup), or explains what is missing.
+ *
+ * Each partition needs a base (a full backup) and the chunks of log after it. A timeline is one unbroken history of the cluster: each
+ * restore begins a new one. The cut is the consistent set of positions at which the partitions' logs are ended. A clone is a broker that
+ * ran on a copy of another's data, and may have written a diverging log to the archive.
+ */
 
 import { open } from 'node:fs/promises';
 import { LEVELS } from '../../../core/protocol/levels.ts';
@@ -112,7 +118,7 @@ function disputed(timeline: TimelineCatalogue, { cause, dismissal, sharedMs }: D
   return new RestoreError(`${cause}. ${safe}. To take the archive as it is, add --ignore-clone. ${dismissal}`);
 }
 
-/** The cut looks beyond its time, and must not meet the two pasts behind a fork. */
+/** Leaves out the log from where a clone's and the original's diverge, because the search for the cut reads beyond the wanted time. */
 function runsBefore({ runs }: PartitionCatalogue, forkPosition: number | undefined): readonly LogRun[] {
   if (forkPosition === undefined) return runs;
   const chunks = runs.flatMap((run) => run.chunks).filter(({ firstPosition }) => firstPosition < forkPosition);
@@ -120,7 +126,7 @@ function runsBefore({ runs }: PartitionCatalogue, forkPosition: number | undefin
   return runsOf(chunks, bases, []);
 }
 
-/** No error, because a successor may have ended before it wrote anything, or may have another archive. */
+/** Warns if a timeline's successor has no data here. It is no error: the successor may have written nothing, or to another archive. */
 async function missingSuccessor(store: ArchiveStore, timeline: string, unreplaced: readonly string[]): Promise<readonly string[]> {
   const successor = unreplaced.includes(timeline) ? (await successorsOf(store, timeline)).at(-1) : undefined;
   if (successor === undefined || unreplaced.includes(successor)) return [];
@@ -158,7 +164,7 @@ function chooseTimeline(
 ): TimelineCatalogue {
   const namesOf = (timelines: readonly TimelineCatalogue[]): string => timelines.map(({ timeline }) => timeline).join(', ');
   const named = all.filter(({ timeline }) => name === undefined || timeline === name);
-  // Also if it is damaged: the user must not get an older past unasked.
+  // Chosen even if it is damaged, so that the user does not get an older timeline without asking for it.
   const present = named.find(({ timeline }) => timeline === (name ?? open[0]));
   if (present === undefined)
     throw new RestoreError(
@@ -174,14 +180,14 @@ function chooseTimeline(
   const [found, other] = named.filter(({ ranges }) => ranges.some(({ fromMs, untilMs }) => fromMs <= to && to <= untilMs));
   if (found === undefined)
     throw new RestoreError(`the archive ${store.location} does not have ${timeText(to)}. ${describeRanges(named)}${describeDamage(named)}`);
-  // A copy that was never resumed may be the only one with that time.
+  // Ask, because the only timeline with that time may be a trial restore that was never resumed.
   if (other === undefined && isOpen && isRestored(found.timeline) && open.includes(found.timeline))
     throw new RestoreError(openQuestion(store, open));
   if (other === undefined) return found;
   throw new RestoreError(`several timelines have ${timeText(to)}, among them ${namesOf([found, other])}: choose one with --timeline`);
 }
 
-/** Without a time, the user expects to lose seconds. */
+/** Rejects if a partition's log is incomplete or ends early. A user who names no time expects to lose only seconds. */
 async function checkEnd(store: ArchiveStore, timeline: TimelineCatalogue, firstPartitionCount: number): Promise<void> {
   const newestMs = newestOf(timeline);
   for (const partition of timeline.partitions) {
@@ -238,7 +244,7 @@ export function sourceOf(partition: PartitionPlace, run: LogRun, isAdded: boolea
     partitionId: partition.partitionId,
     firstPosition,
     lastPosition,
-    // The cut of partition 1 may lie before it has added this one.
+    // The empty state is a base too, because partition 1 may be restored to before it added this partition.
     bases: isAdded && beginsLog(firstPosition) ? [EMPTY_BASE, ...stored] : stored,
     histories: [EMPTY_HISTORY, ...bases.flatMap((base) => historyOf(partition, base) ?? [])],
     read: (position) => readLog(partition, chunks, position),

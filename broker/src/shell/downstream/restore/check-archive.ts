@@ -1,4 +1,7 @@
-/** Reads every object of a timeline, also those that one restore does not need. */
+/**
+ * Verifies one timeline (one unbroken history of a cluster) of a backup archive. It reads every chunk of log and every base (full backup),
+ * also those that a particular restore would not need.
+ */
 import type { TimelineCatalogue } from '../archive/catalogue.ts';
 import { readBase } from '../archive/format/bases.ts';
 import { getChunk } from '../archive/format/log-chunks.ts';
@@ -12,7 +15,7 @@ const DAMAGE_MAX = 100;
 
 /** Resolves with a message for each object that is damaged or missing. */
 export async function checkTimeline({ periods, damage, holes }: TimelineCatalogue, advance: Advance): Promise<readonly string[]> {
-  // Only later periods leave logs out.
+  // The first period lists all log. Later periods, which follow deletions of partitions, only leave some out.
   const reads = (periods[0]?.partitions ?? []).flatMap((partition) =>
     partition.runs.flatMap(({ chunks, bases }) => [
       ...chunks.map((chunk) => () => getChunk(partition, chunk)),

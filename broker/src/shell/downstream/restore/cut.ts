@@ -1,8 +1,10 @@
 /**
- * Computes where the logs of all partitions are cut. Time stamps alone do not do: clocks differ, so a receiver could
- * have a command that its sender has never sent, and an instance would wait for ever. So each partition begins with its
- * last command at the wanted time, and goes back while it has a command whose cause is behind the cut of the sender.
- * What is on its way at the cut is no problem, because senders repeat their requests.
+ * Computes a consistent cut for a restore: the position at which each partition's log is ended. Time stamps alone do not do: clocks differ,
+ * so a partition could keep a command that its sender, once restored, has never sent, and an instance would wait for ever.
+ *
+ * Each log has notes of causes: the positions in other partitions' logs that have led to the commands that follow. Each partition begins
+ * with its last command at the wanted time, and goes back while it has a command whose cause lies beyond the sender's cut. Commands that
+ * are in transit at the cut are no problem, because senders repeat them. A base is a full backup, on top of which the log is replayed.
  */
 import { withCauses } from '../../../core/engine/state/timeline.ts';
 import { BatchReader } from '../../../core/protocol/batch-codec.ts';
@@ -18,11 +20,11 @@ const NOTES_MAX = 20_000;
 /** Where the past of a partition ends, and how its state there is built. */
 export interface PartitionCut {
   readonly source: PartitionSource;
-  /** The replay begins with it. */
+  /** The base with which the replay begins. */
   readonly base: SourceBase;
   /** The commands up to here have happened, with all their events. */
   readonly position: number;
-  /** The commands from {@link position} up to here have no events, and are processed after the restore. */
+  /** The commands after {@link position} up to here have no events yet. They are kept, and processed after the restore. */
   readonly keptPosition: number;
   /** No command that has happened is newer. Milliseconds since 1970. */
   readonly timeMs: number;
@@ -30,7 +32,7 @@ export interface PartitionCut {
   readonly term: number;
 }
 
-/** A record TIMELINE NOTE_CAUSES. */
+/** A note of causes: a record TIMELINE NOTE_CAUSES. */
 interface Note {
   readonly position: number;
   readonly timeMs: number;
@@ -102,7 +104,7 @@ export async function computeCut(
   });
 }
 
-/** The log of a partition up to this position is that of a deleted one. */
+/** Up to this position, the log with this partition id belongs to a deleted partition; 0 if there was none. */
 export function deletedUpTo(deletion: RestoreSource['deletion'], partitionId: number): number {
   return deletion !== undefined && partitionId > deletion.partitionCount ? deletion.lastPosition : 0;
 }
@@ -170,7 +172,7 @@ async function* withTerms(batches: ReturnType<PartitionSource['read']>, section:
 
 function addEvent(section: Section, { sourcePosition, timestampMs }: AnyRecord): void {
   section.settled = Math.max(section.settled, sourcePosition);
-  // The state of a data folder does not tell its time.
+  // Events give the time too, because a base from a copied data folder has none.
   if (sourcePosition <= section.limit) section.timeMs = Math.max(section.timeMs, timestampMs);
 }
 

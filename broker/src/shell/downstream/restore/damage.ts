@@ -1,4 +1,7 @@
-/** Restores around chunks and bases that turn out to be damaged when they are read. They then count as missing. */
+/**
+ * Lets a restore from the archive go on when a chunk of log or a base (a full backup) turns out to be damaged while it is read. The restore
+ * begins again, and treats that object as missing.
+ */
 import { type Damage, latestTime } from '../archive/catalogue.ts';
 import { DamagedObject } from '../archive/format/objects.ts';
 import type { ArchiveStore } from '../archive/stores/archive-store.ts';

@@ -1,7 +1,8 @@
 /**
- * Where keys, positions and Raft terms go on after a restore. Workers, customers' databases and the targets of exporters remember
- * those of the lost time, and a restore cannot see all of them: not the last ones before the loss, and not those of another
- * restore of the same archive. So the numbers follow the clock, faster than any partition uses them up.
+ * Chooses where keys, positions and Raft terms continue after a restore, so that none is used twice. Workers, customers' databases and the
+ * targets of exporters remember numbers from the work that the restore loses. A restore cannot see all of those: not the last ones before
+ * the loss, and not those of another restore of the same archive. So the numbers jump ahead with the clock, faster than any partition uses
+ * them.
  */
 import { RestoreError, timeText } from './source.ts';
 
@@ -9,9 +10,9 @@ const EPOCH_MS = Date.UTC(2025, 0, 1);
 /** A million in a second. The 51 bits of a key last until the year 2090. */
 const NUMBERS_PER_MS = 1_024;
 const NUMBER_MAX = 2 ** 51 - 2 ** 47;
-/** More than a partition uses in days. */
+/** The safety margin above the highest known number: more than a partition uses in days. */
 const DISTANCE = 2 ** 36;
-/** Where the clock cannot be trusted, only so much of it counts: 12 days. */
+/** If the clock cannot be trusted, it is added modulo this (12 days), so that two restores still get different numbers. */
 const CLOCK_PART = 2 ** 40;
 /** So much may the clock be behind those of the brokers, in milliseconds. */
 const CLOCK_SKEW_MS = 5_000;

@@ -1,4 +1,7 @@
-/** Builds the SQLite history of a partition at its cut. */
+/**
+ * Rebuilds the history of a restored partition: the SQLite database that answers queries. It takes a backed-up copy, and adds the log up to
+ * the cut, the position to which the partition is restored.
+ */
 import { mkdirSync } from 'node:fs';
 import type { LogBatch } from '../../partition/log/batch.ts';
 import { beginsLog } from '../../partition/replica/raft/raft-entries.ts';
@@ -15,8 +18,8 @@ import { appendedBatches } from './source-log.ts';
 const TRANSACTION_BYTES = 4 * 1024 * 1024;
 
 /**
- * Takes the newest history that has nothing of the lost time, and adds the log. Resolves with false if there is none: then
- * the broker begins one from the state, without the instances that have ended. `folder`: that of the read model.
+ * Takes the newest backed-up history that has nothing from after the cut, and adds the log. Resolves with false if there is none: then the
+ * broker begins one from the state, without the instances that have ended. `folder`: that of the read model.
  */
 export async function restoreHistory(folder: string, restored: RestoredPartition, advance: Advance): Promise<boolean> {
   const { source } = restored.cut;
@@ -56,7 +59,7 @@ export async function openWriter(path: string, partition: number): Promise<ReadM
   }
 }
 
-/** Adds the rest of the former timeline. The history goes on where the new log begins, whose term is above all that it knows. */
+/** Adds the rest of the old log, and moves the history's position to where the new log begins, whose term is above all earlier ones. */
 export function endHistory(writer: ReadModelWriter, { cut, endPosition, origin }: RestoredPartition, advance: Advance): Promise<void> {
   return addLog(writer, cut.source, { endPosition, term: origin.term, jumpTo: origin.index }, advance);
 }

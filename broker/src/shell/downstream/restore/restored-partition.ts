@@ -1,4 +1,8 @@
-/** Writes the folder of a restored partition: its state at the cut, a new log far ahead, and a group with one member. */
+/**
+ * Writes the folder of a restored partition: its state at the cut (the position to which it is restored), a new log, and a Raft group with
+ * one member. This begins a new timeline, a new history of the cluster. Its positions, terms and keys jump far ahead, so that none of the
+ * lost work's is used again.
+ */
 
 import type { State } from '../../../core/engine/state/state.ts';
 import { LOSSES_LEVEL } from '../../../core/engine/upgrade/applier-levels.ts';
@@ -41,9 +45,9 @@ export interface RestoredPartition {
   readonly cut: PartitionCut;
   /** The upper bits of its keys. */
   readonly number: number;
-  /** See `Replayed`. */
+  /** The last position of the old log before the first event that the restore drops. */
   readonly endPosition: number;
-  /** The new log begins behind it. */
+  /** The new log begins after this index and term. */
   readonly origin: Origin;
   /** The number of partitions and the feature level, as its state knows them. */
   readonly partitionCount: number;
@@ -91,7 +95,7 @@ export async function beginTimeline(
   const { partition } = restored.state;
   const origin = { generation: 0, index: jumpFrom(lastPosition, start), term: jumpFrom(cut.term, start) };
   const isRepeated = restored.storedPosition === origin.index;
-  // Each key has a record, so the lost time has used fewer keys than positions.
+  // Each key has a record, so the lost work has used at most as many keys as positions.
   const lastKey = isRepeated ? partition.lastKey : jumpFrom(partition.lastKey + lastPosition - cut.position, start);
   const promotion = partition.level >= PROMOTION_LEVEL ? start.promotion : 'NONE';
   const lostUntil = partition.level >= LOSSES_LEVEL ? lostUntilOf(start) : 0;
@@ -111,13 +115,17 @@ export async function beginTimeline(
 }
 
 function* firstCommands({ jobs }: State, { promotion, staysPaused }: TimelineStart): Iterable<AnyCommand> {
-  // Most of these jobs have ended in the lost time, or their workers with the site. They must not wait for the end of their leases.
+  // After a forced promotion, give all leased jobs back. Most have ended in the lost work, or their workers were lost with the site, and
+  // they must not wait until their leases expire.
   for (const [key, deadline] of promotion === 'FORCED' ? jobs.leases.dueDates() : [])
     yield { valueType: 'JOB', intent: 'YIELD', key, value: job.codec.complete({ deadline }) };
   if (!staysPaused) yield { valueType: 'TIMELINE', intent: 'RESUME', key: -1, value: timeline.codec.initial };
 }
 
-/** The stored state has its effect. It is in the log for exporters, whose targets have records of the lost time. */
+/**
+ * The first record of the new log. The stored state has its effect already. It tells exporters, whose targets have records of the lost
+ * work.
+ */
 function restoredEvent(
   value: Pick<Value<'TIMELINE'>, 'cutPosition' | 'cutTime' | 'promotion' | 'lostUntil' | 'cutKey'>,
   { index }: Origin,

@@ -1,4 +1,8 @@
-/** Builds the state of a partition at its cut: it pastes the base, and applies the events behind it. Nothing is processed again. */
+/**
+ * Builds the state of a restored partition. It loads a base (a full backup) into a new store, and applies the log's events up to the cut,
+ * the position to which the partition is restored. No command is processed again. To limit memory, waiting instances are written to the
+ * store as pages, one row for each instance.
+ */
 import type { EngineConfig } from '../../../core/engine/processing/processing.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import type { RowChange } from '../../../core/engine/state/table.ts';
@@ -21,9 +25,9 @@ const WAITING_IN_MEMORY_MAX = 5_000;
 
 /** What a replay has found besides the state. */
 export interface Replayed {
-  /** The last position before the first event that has not happened. */
+  /** The last position before the first event that the restore drops. */
   readonly endPosition: number;
-  /** The commands behind the cut that must be processed: above all the follow-ups of its last steps. */
+  /** The commands after the cut that must still be processed: above all the follow-up commands of the last ones before it. */
   readonly commands: readonly AnyRecord[];
 }
 

@@ -1,4 +1,6 @@
-/** Reads the log of a source as a replica does: without the entries of Raft, and without steps that lack their end. */
+/**
+ * Reads a backed-up log for a restore as a replica would: without Raft's own entries, and without groups of batches that lack their end.
+ */
 import { type LogBatch, lastEntryOf } from '../../partition/log/batch.ts';
 import { CompleteBatches } from '../../partition/replica/raft/complete-batches.ts';
 import type { Advance, PartitionSource } from './source.ts';

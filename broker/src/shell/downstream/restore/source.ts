@@ -10,13 +10,13 @@ export class RestoreError extends Error {
 /** Is told how far the current step is, from 0 to 1. It may throw to end the restore. */
 export type Advance = (fraction: number) => void;
 
-/** A stored state of a partition. */
+/** A stored state of a partition (a base), on top of which its log is replayed. */
 export interface SourceBase {
   /** It has the effects of the commands up to here. */
   readonly position: number;
   /** No command in it is newer. Milliseconds since 1970. */
   readonly timeMs: number;
-  /** See `Timeline.causes`. They may be higher than those of the state. */
+  /** For each partition (index: id - 1), the highest position in its log that has caused a command in this state. It may be too high. */
   readonly causes: readonly number[];
   /** The pieces for `StateStore.paste`. */
   pieces(advance: Advance): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
@@ -47,14 +47,14 @@ export interface PartitionSource {
   read(position: number): AsyncIterable<LogBatch> | Iterable<LogBatch>;
 }
 
-/** One past of a cluster. */
+/** One unbroken history (timeline) of a cluster. */
 export interface RestoreSource {
   readonly identity: string;
   readonly clusterId: number;
   readonly firstPartitionCount: number;
   /** By id, without a gap. */
   readonly partitions: readonly PartitionSource[];
-  /** The last one before the wanted time. All that the deleted partitions have done has happened. */
+  /** The last deletion of partitions before the wanted time. All that the deleted partitions had done counts as having happened. */
   readonly deletion?: Deletion | undefined;
   /** The wanted time, in milliseconds since 1970; undefined for all that there is. */
   readonly toMs: number | undefined;
@@ -62,7 +62,7 @@ export interface RestoreSource {
   readonly newestMs: number;
   /** The same among all timelines of the cluster, if the source knows others. */
   readonly lastSeenMs?: number;
-  /** The cut may go back so far, in milliseconds since 1970. An earlier one would lose more than the user expects. */
+  /** The restore may go back to this time to make the partitions consistent. An earlier one would lose more than the user expects. */
   readonly earliestMs: number;
   /** Whether the last commands, which have no events, are kept. A stopped broker leaves such commands to its next start. */
   readonly keepsUnprocessed: boolean;

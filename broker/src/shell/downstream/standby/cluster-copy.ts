@@ -1,4 +1,9 @@
-/** All partitions of a standby. It fetches their logs, and moves them together from one consistent cut to the next. */
+/**
+ * A standby's copy of all partitions of the cluster that it follows through the archive (the continuous backup). Each partition is seeded
+ * from a base (a full backup), and its archived log is mirrored to the local disk. All partitions advance together from one consistent cut
+ * to the next: a set of positions at which none has a command that its sender has not sent yet. A promotion turns the copy into a cluster
+ * on a new timeline, a new history.
+ */
 
 import type { State } from '../../../core/engine/state/state.ts';
 import type { LogRun } from '../archive/catalogue.ts';
@@ -17,7 +22,7 @@ const RECORD_KEY = 'copy.json';
 /** Time between two checkpoints, in milliseconds. A restart applies the log behind the last one again. */
 const CHECKPOINT_MS = 5_000;
 
-/** One call at a time. */
+/** Its methods must not be called concurrently. */
 export class ClusterCopy {
   readonly #parts: StandbyParts;
   readonly #partitions = new Map<number, PartitionCopy>();
@@ -47,17 +52,17 @@ export class ClusterCopy {
     return this.#record;
   }
 
-  /** Those that the cluster has at the cut, by id. One that is being added may be missing. */
+  /** The partitions that the cluster has at the cut, by id. One that is being added may be missing. */
   get partitions(): readonly PartitionCopy[] {
     return this.#ids.flatMap((id) => this.#partitions.get(id) ?? []);
   }
 
-  /** It has all work that is older. Milliseconds since 1970; undefined while it is at no consistent cut. */
+  /** The copy has all work older than this. Milliseconds since 1970; undefined while it is at no consistent cut. */
   get untilMs(): number | undefined {
     return this.#appliedEnds === undefined ? undefined : Math.min(...this.partitions.map(({ untilMs }) => untilMs));
   }
 
-  /** Whether the cluster has only partitions whose copies pass a test. */
+  /** Whether every partition of the cluster has a copy, and each copy's state passes a test. */
   every(test: (state: State) => boolean): boolean {
     const { partitions } = this;
     return partitions.length === this.#ids.length && partitions.every(({ state }) => test(state));
@@ -68,7 +73,7 @@ export class ClusterCopy {
     await this.#open();
     await this.#seedNew();
     const found = await Promise.all([...this.#partitions.values()].map(async (copy) => ({ copy, ...(await copy.mirror.findNew()) })));
-    // A partition that runs ahead of the others would be read again in each round.
+    // Fetch all partitions up to the same time. The log of one that ran ahead of the others would be read again in each round.
     const horizonMs = Math.min(...found.flatMap(({ chunks, rest }) => (rest === 'more' ? (chunks.at(-1)?.untilMs ?? []) : [])));
     const broken: PartitionCopy[] = [];
     for (const { copy, chunks, rest } of found) {
@@ -166,7 +171,7 @@ export class ClusterCopy {
     const partitions = Array.from({ length }, (_, index) => this.#partitions.get(index + 1)?.source ?? emptyPartition(index + 1));
     const source = { partitions, deletion: this.#deletion, toMs: undefined, earliestMs: 0, keepsUnprocessed: false };
     const cuts = await computeCut(source, () => () => undefined).catch((error: unknown) => {
-      // Bases are taken at different times. The newest one fits when the other logs have come as far.
+      // No cut exists yet. Bases are taken at different times, and the newest one fits only when the other logs have come as far.
       if (!(error instanceof RestoreError)) throw error;
     });
     for (const cut of cuts ?? []) await this.#partitions.get(cut.source.partitionId)?.advance(cut);

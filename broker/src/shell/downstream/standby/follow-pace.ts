@@ -1,4 +1,8 @@
-/** How often a standby looks at a metered archive. While the cluster is idle it looks rarely, and reads only the marks. */
+/**
+ * Decides how often a standby polls an archive whose store is metered (charges for each request). While the followed cluster is idle, it
+ * polls rarely and reads only the marks: small documents that say how far each partition's log is archived. A round is a full check for new
+ * log.
+ */
 
 import type { Clock } from '../../platform/clock.ts';
 import { IDLE_MARK_MS, pauseAfter } from '../archive/pace.ts';
@@ -7,7 +11,7 @@ import type { ClusterCopy } from './cluster-copy.ts';
 /** Pause between two looks: while the cluster is busy, and at most. In milliseconds. */
 const POLL_MS = 500;
 const IDLE_POLL_MS = 15_000;
-/** An older mark is overdue, in milliseconds. After a silence of this length, each leader marks its next chunk at once. */
+/** A mark older than this is overdue, in milliseconds. After such a silence, a leader also updates its mark with its next upload. */
 const MARK_AGE_MS_MAX = IDLE_MARK_MS + 5_000;
 /** Longest time without a whole round, in milliseconds. With clocks that differ, the marks of a dead cluster can look fresh. */
 const ROUND_MS_MAX = 300_000;

@@ -1,6 +1,7 @@
 /**
- * The end of the archived log of a partition, on the standby's own disk. Everything else reads the log from here, so a restart and a
- * promotion also work when the archive is lost.
+ * A standby's local copy of the end of a partition's archived log. The standby reads the log only from here, so a restart and a promotion
+ * also work when the archive is lost. The archive has the log in objects called chunks. A mark is a small document that says up to which
+ * position and time the log is complete; interim marks are those between two updates of the newest one.
  */
 import { type LogChunk, listChunks, readLog } from '../archive/format/log-chunks.ts';
 import { getMark, type Mark, peekMark } from '../archive/format/marks.ts';
@@ -14,7 +15,9 @@ const ROUND_CHUNKS_MAX = 128;
 const FETCHES_MAX = 8;
 /** A listing begins so many chunks before the end, because those of two leaders overlap. */
 const OVERLAP_CHUNKS = 8;
-/** Interim marks cost a listing, and a chunk has its own time. So they are read after so many rounds without a chunk. */
+/**
+ * Reading interim marks costs a listing, and a new chunk tells its own time. So they are read only after so many rounds without a chunk.
+ */
 const EMPTY_ROUNDS_MIN = 2;
 
 /** The chunks that continue a mirror. */
@@ -51,12 +54,12 @@ export class LogMirror {
     return this.#chunks.at(-1)?.lastPosition ?? this.#firstPosition - 1;
   }
 
-  /** It has all commands that are older. Milliseconds since 1970. */
+  /** The mirror has all commands older than this. Milliseconds since 1970. */
   get untilMs(): number {
     return Math.max(this.#chunks.at(-1)?.untilMs ?? 0, this.#mark?.position === this.lastPosition ? this.#mark.untilMs : 0);
   }
 
-  /** Those of the cluster, if its newest mark has them. */
+  /** The settings of the followed cluster, if its newest mark has them. */
   get settings(): Mark['settings'] {
     return this.#mark?.settings;
   }
@@ -102,7 +105,7 @@ export class LogMirror {
     await this.#local.store.delete(this.#chunks.splice(0, count).map(({ key }) => key));
   }
 
-  /** An interim mark that was read before may be later. */
+  /** Keeps the later mark: an interim mark that was read before may be later than the newest one. */
   #note(mark: Mark | undefined): void {
     if (mark === undefined || mark.position !== this.#mark?.position || mark.untilMs > this.#mark.untilMs) this.#mark = mark;
   }

@@ -1,4 +1,8 @@
-/** The state and the SQLite history of one partition at a standby. They never pass a consistent cut, so nothing is ever undone. */
+/**
+ * The state and the SQLite history of one partition at a standby, which follows a cluster through its archive. The copy is seeded from a
+ * base (a full backup), and then applies the archived log. It advances only to consistent cuts, positions that fit those of the other
+ * partitions, so nothing is ever undone.
+ */
 import type { State } from '../../../core/engine/state/state.ts';
 import { beginsLog, FIRST_POSITION } from '../../partition/replica/raft/raft-entries.ts';
 import { folderOf } from '../../partition/replica/raft/raft-file.ts';
@@ -24,7 +28,7 @@ const RETENTION_MS_MAX = 5_000;
 
 const noProgress = (): void => undefined;
 
-/** The newest base whose log the archive has, as the only one of its run. */
+/** The newest base whose log the archive has, together with that log: a "run" of chunks without a gap. */
 export async function newestBase(place: PartitionPlace): Promise<(LogRun & { readonly bases: readonly [Base] }) | undefined> {
   const bases = await completeBases(place, () => undefined);
   const chunks: LogChunk[] = [];
@@ -99,7 +103,7 @@ export class PartitionCopy {
     return this.#history !== undefined;
   }
 
-  /** It has all work that is older. Milliseconds since 1970. */
+  /** The copy has all work older than this. Milliseconds since 1970. */
   get untilMs(): number {
     return this.#endPosition >= this.mirror.lastPosition ? this.mirror.untilMs : this.#cut.timeMs;
   }
@@ -135,7 +139,7 @@ export class PartitionCopy {
     while ((await this.#history?.deleteOld(history.keep, this.untilMs, partitionCount)) && platform.clock.monotonicMs() < endMs);
   }
 
-  /** Ends the followed timeline at `point`, and begins the new one. */
+  /** Ends the followed log at `point`, and begins the new log (timeline) of the promoted cluster. */
   async promote(point: CutPoint, { start, promotion }: PromotionPlan): Promise<void> {
     const { platform, openStore, partitionFolder } = this.#parts;
     const base = { ...EMPTY_BASE, position: Math.min(point.position, this.#cut.position) };
@@ -144,7 +148,7 @@ export class PartitionCopy {
     const restored = await beginTimeline(this.#restored, cut, start, target);
     const history = this.#history;
     if (history === undefined || history.position === restored.origin.index) return;
-    // The history of a base can be ahead of its state.
+    // The history of a base can be ahead of its state. Its rows cannot be undone, so it is dropped then.
     await (history.position > restored.endPosition ? this.#dropHistory() : endHistory(history, restored, noProgress));
   }
 

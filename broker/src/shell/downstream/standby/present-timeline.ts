@@ -1,10 +1,13 @@
-/** Finds the timeline on which the cluster of an archive runs now. */
+/**
+ * Finds the timeline that a standby should follow. A timeline is one unbroken history of a cluster in its archive, and each restore or
+ * promotion begins a successor.
+ */
 import { readOwner } from '../archive/format/timelines.ts';
 import type { ArchiveStore } from '../archive/stores/archive-store.ts';
 import { openQuestion, successorsOf, unreplacedTimelines } from '../archive/succession.ts';
 import { RestoreError } from '../restore/source.ts';
 
-/** `from`: where the search begins; needed if the archive leaves it open. The result may have no objects yet. */
+/** `from`: where the search begins; needed if several timelines have no successor. The result may have no objects yet. */
 export async function presentTimeline(store: ArchiveStore, from?: string): Promise<string> {
   const timeline = from ?? (await onlyTimeline(store));
   return (await successorsOf(store, timeline)).at(-1) ?? timeline;

@@ -1,4 +1,11 @@
-/** The part of a promotion that the brokers of the followed cluster play: they stop taking commands, or stop for good. */
+/**
+ * Runs in each broker of a cluster that a standby may replace, and polls the archive for the cluster's promotion document. While a planned
+ * promotion is `requested`, leaders stop taking commands and archive their last records. `canceled` opens them again. `promoted` is the
+ * fence: the broker stops for good.
+ *
+ * A broker that was itself promoted also claims its cut (the positions at which it took over) in a write-once document, so that only one of
+ * two promoted standbys survives. A timeline is one unbroken history of the cluster, and each promotion begins a new one.
+ */
 import type { Quiescence } from '../../../core/engine/state/timeline.ts';
 import { timeline as timelineValue } from '../../../core/protocol/values/timeline.ts';
 import type { LocalReplica, LocalReplicas } from '../../cluster/replicas/local-replicas.ts';
@@ -10,11 +17,11 @@ import { FENCE_POLL_MS, IDLE_FENCE_POLL_MS, pauseAfter } from '../archive/pace.t
 import type { Archiver } from '../archive/writing/archiver.ts';
 import type { Promoted } from './standby-parts.ts';
 
-/** Pause between two looks at the archive during a planned promotion. In milliseconds. */
+/** Pause between two polls of the archive during a planned promotion. In milliseconds. */
 const QUICK_POLL_MS = 100;
 /** The longest pause in an idle cluster, for a broker that does not lead. Its first record ends it. In milliseconds. */
 const IDLE_FOLLOWER_POLL_MS = 30_000;
-/** Looks after each start in which a promoted broker checks its claim. Without conditional writes, a rival can overwrite it. */
+/** Polls after each start in which a promoted broker checks its claim. In a store without conditional writes, a rival can overwrite it. */
 const CLAIMS_MAX = 600;
 
 /** Where a promoted broker comes from. */
@@ -25,7 +32,9 @@ export interface WatchParts {
   readonly log: Logger;
   readonly archiver: Archiver;
   readonly replicas: LocalReplicas;
-  /** It is written to the archive, which lacks the cut, and after a promotion without the archive also the fence. */
+  /**
+   * Set if this broker was promoted. It must still write its cut to the archive, and the fence too if it was promoted without the archive.
+   */
   readonly promotedFrom: PromotedFrom | undefined;
   /** Undefined until the broker has learned the identity of its cluster. */
   timeline(): string | undefined;
@@ -98,7 +107,7 @@ export class PromotionWatch {
     return fence ?? own;
   }
 
-  /** The fence may have been deleted while this broker was down. */
+  /** The fence may have been deleted while this broker was down, so the first read also checks the write-once claims. */
   async #readOwn(timeline: string): Promise<Promotion | undefined> {
     const { store } = this.#parts.archiver;
     const own = (await getPromotion(store, timeline)) ?? (this.#hasRead ? undefined : await claimedFence(store, timeline));
@@ -112,7 +121,7 @@ export class PromotionWatch {
     const found = await ensureCut(store, formerTimeline, promotion);
     if (found.successor !== promotion.successor) {
       const fence = { ...promotion, isPlanned: false, successor: found.successor };
-      // It tells the other brokers and the standbys of this timeline. This broker must stop without it, too.
+      // The fence tells the other brokers and the standbys of this timeline. This broker stops even if it cannot be written.
       await putPromotion(store, promotion.successor, fence).catch(() => undefined);
       return fence;
     }
@@ -129,7 +138,7 @@ export class PromotionWatch {
     if (answer.kind !== 'record' || answer.record.recordType !== 'EVENT') return;
     log.info({ partition: partition.id }, NEWS[phase.intake]);
     if (phase.intake === 'CLOSED') await archiver.flush();
-    // Commands between partitions were dropped. By then, the other brokers take them again, too.
+    // Commands between partitions were dropped while they were closed. Repeat them after one poll, when the other brokers are open too.
     if (phase.intake === 'OPEN') timers.schedule(FENCE_POLL_MS, () => replicas.repeatRequests());
   }
 }
@@ -144,7 +153,10 @@ function isQuiescent(replica: LocalReplica | undefined): boolean {
   return replica?.state().timeline.isQuiescent === true;
 }
 
-/** Only a document opens a partition again. If the archive is empty or silent, the standby may run already. */
+/**
+ * The next phase of a partition, if any. Only a `canceled` document opens it again: if the archive is empty or unreachable, the standby may
+ * be running already.
+ */
 function nextPhase(replica: LocalReplica, { state, attempt }: Promotion): Quiescence | undefined {
   const { timeline } = replica.state();
   const { inbox, lastPosition, processedPosition } = replica.partition.status();

@@ -1,10 +1,13 @@
-/** Finds what does not keep a standby from following, but would do harm after its promotion. */
+/**
+ * Warns of what does not keep a standby from following its cluster, but would do harm after its promotion: a wrong clock, other settings,
+ * or an older release.
+ */
 import { LEVELS } from '../../../core/protocol/levels.ts';
 import { isSameZone } from '../../platform/time-zones.ts';
 import type { SiteSettings } from '../archive/format/marks.ts';
 import type { StandbyParts } from './standby-parts.ts';
 
-/** The clock may be so far behind the archive, and so far ahead of news in it, which an idle cluster writes late. In milliseconds. */
+/** How far the clock may be behind the archive's end, and ahead of a new end, which an idle cluster writes late. In milliseconds. */
 const BEHIND_MS_MAX = 5_000;
 const AHEAD_MS_MAX = 60_000;
 

@@ -1,4 +1,7 @@
-/** What a standby needs of its process, and what it stores about itself. */
+/**
+ * What a standby needs of its process, and what it stores about itself. A standby keeps a copy of a cluster by following its archive, and
+ * can be promoted to replace it. A timeline is one unbroken history of the cluster, and the promotion begins a new one.
+ */
 
 import type { OpenStore } from '../../partition/replica/state/log-and-state.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -20,15 +23,15 @@ export interface StandbyParts {
   partitionFolder(id: number): string;
   /** Undefined: it keeps no SQLite history. */
   readonly history: { readonly folder: string; readonly keep: Retention } | undefined;
-  /** Where a new copy begins to look for the present timeline. It is needed only if the archive leaves that open. */
+  /** Where a new copy begins to look for the current timeline. It is needed only if several timelines have no successor. */
   readonly timeline?: string | undefined;
-  /** Those that it will have as a broker. */
+  /** The flags that it will have as a broker, to compare with the cluster's. */
   readonly flags?: SiteSettings['flags'] | undefined;
   /** Makes the data folder that of a broker. It is the last step of a promotion. */
   publish(promoted: Promoted): Promise<void>;
 }
 
-/** The log that the base of a partition needs. */
+/** The range of log that a partition's base needs: the full backup from which its copy began. */
 export interface Seed {
   readonly firstPosition: number;
   readonly lastPosition: number;
@@ -37,11 +40,11 @@ export interface Seed {
 
 export type CutPoint = Pick<PartitionCut, 'position' | 'timeMs' | 'term'>;
 
-/** It is stored before the first partition is changed, so a promotion that is killed ends in the same way. */
+/** The decisions of a promotion. They are stored before the first partition is changed, so one that is killed ends in the same way. */
 export interface PromotionPlan {
   readonly promotion: Promotion;
   readonly start: TimelineStart;
-  /** By partition id - 1. */
+  /** The position at which each partition takes over, by partition id - 1. */
   readonly cuts: readonly CutPoint[];
 }
 
@@ -60,7 +63,7 @@ export interface Promoted extends Pick<CopyRecord, 'clusterId' | 'firstPartition
   readonly formerTimeline: string;
   readonly promotion: Promotion;
   readonly level: number;
-  /** It has all work that is older. Milliseconds since 1970. */
+  /** The promoted cluster has all work older than this. Milliseconds since 1970. */
   readonly untilMs: number;
   /** Whether it waits for `admin resume`, as the former cluster did. */
   readonly isPaused: boolean;

@@ -1,4 +1,11 @@
-/** Follows the archive of a cluster until it is promoted. README.md has the steps of a promotion. */
+/**
+ * The loop of a standby: it keeps a copy of a cluster up to date from the cluster's archive (its continuous backup), until it is promoted
+ * to replace that cluster. The two sides communicate only through a promotion document in the archive.
+ *
+ * A planned promotion first writes `requested`, and waits until the cluster has stopped taking commands and archived its last records.
+ * Then, or at once if forced, the standby writes `promoted`. That is the fence, which stops the former brokers. It reads the archive to its
+ * end, and begins a new timeline (a new history of the cluster). README.md says what happens after a crash at each step.
+ */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { PROMOTION_LEVEL } from '../../../core/protocol/values/timeline.ts';
 import { isRestorable } from '../archive/catalogue.ts';
@@ -20,7 +27,7 @@ const RETRY_MS = 2_000;
 const QUIESCE_MS_MAX = 20_000;
 /** A promotion fails if the standby has not reached the end of the archive by then, in milliseconds. */
 const CATCH_UP_MS_MAX = 120_000;
-/** Time between two looks for notes about a clone, in milliseconds. */
+/** Time between two checks for a warning that a clone (a broker on a copy of the data) has written to the archive, in milliseconds. */
 const DISPUTE_POLL_MS = 10_000;
 
 const NO_COPY =
@@ -210,7 +217,7 @@ export class Standby {
     return hasMore;
   }
 
-  /** The copy must have all that the archive has. */
+  /** Compares the standby's clock and settings with the cluster's. Call it only when the copy has all that the archive has. */
   #compare({ partitions: [first] }: ClusterCopy): void {
     const { untilMs = 0, settings } = first?.mirror ?? {};
     if (untilMs > 0) this.#readiness.noteEnd(untilMs, this.#parts.platform.clock.nowMs());
@@ -247,7 +254,10 @@ export class Standby {
     await this.#expect(timeline, request);
   }
 
-  /** The archive is read after the fence was written. So it has every step that a barrier of the cluster has let out. */
+  /**
+   * The archive is read after the fence was written. A cluster that needs work to be safe archives it and then checks for the fence, so the
+   * copy has all such work.
+   */
   async #takeOver(copy: ClusterCopy, promotion: Promotion): Promise<Promoted> {
     await this.#catchUp(copy);
     await this.#expect(copy.record.timeline, promotion);
@@ -264,13 +274,13 @@ export class Standby {
     const timeline = await presentTimeline(this.#archive, successor);
     const mark = await getMark({ store: this.#archive, timeline, partitionId: 1 });
     const replaced = `another standby was promoted, or a restored cluster was resumed, on timeline ${timeline}`;
-    // The last mark of a lost cluster may be older than its first base.
+    // The last mark (the archive's note of progress) of a lost cluster may be older than its first base, so check the bases too.
     const hasBase = mark !== undefined && ((mark.restorableMs ?? 0) > 0 || (await isRestorable(this.#archive, timeline)));
     if (!hasBase)
       throw new RestoreError(
         `${replaced}: this one follows it when the archive has its first base. If that site is gone, use 'millrace restore' without --follow`,
       );
-    // Also for a command, because repeats of it would leave no step without one.
+    // Switch even if a promotion was ordered. Otherwise repeated orders could keep the standby from ever switching.
     await copy.follow(timeline);
     [this.#dispute, this.#disputeLookAtMs] = ['', 0];
     if (mode !== undefined)
@@ -306,7 +316,10 @@ function checkConsistent({ untilMs }: ClusterCopy): void {
   if (untilMs === undefined) throw new RestoreError(NO_COPY);
 }
 
-/** A move waits for the archive, not for the standby. So the copy may lack a step on which another cluster has acted. */
+/**
+ * Refuses `as-is` in a fleet of clusters. An instance's move between clusters waits for the archive, not for the standby, so the copy may
+ * lack a step of a move on which another cluster has acted.
+ */
 function checkAlone({ partitions, record, untilMs }: ClusterCopy): void {
   const others = partitions[0]?.state.fleet.list?.clusters.filter(({ id, isForeign }) => id !== record.clusterId && !isForeign) ?? [];
   if (others.length > 0 && untilMs !== undefined)

@@ -1,6 +1,6 @@
 /**
- * A base is a copy of the state of a partition, and of its SQLite history. It counts when its manifest is written, which
- * comes last.
+ * Writes and reads bases in the archive. A base is a full backup of one partition: its state and its SQLite history, stored as compressed
+ * parts. A restore replays the archived log on top of it. A base is valid only once its manifest exists, which is written last.
  */
 import type { Deletion } from '../../../../core/engine/state/partition-removal.ts';
 import {
@@ -20,15 +20,15 @@ import { type PartitionPlace, partitionFolder, sortable } from './timelines.ts';
 export const PART_BYTES = 8 * 1024 * 1024;
 const LENGTH_BYTES = 4;
 
-/** What a base says of itself. */
+/** The metadata of a base. */
 export interface BaseFacts {
   /** No command in the base is newer. Milliseconds since 1970. */
   readonly timeMs: number;
-  /** `origin`: the empty state before the first record, which has no parts. */
+  /** Why the base was taken. `origin` is the empty state before the first record, and has no parts. */
   readonly reason: 'origin' | 'first' | 'schedule' | 'gap' | 'request';
   /** The state has the effects of the commands up to here. */
   readonly position: number;
-  /** The base needs the log from the first to the last of these, which has the follow-up commands of its last steps. */
+  /** The range of the log that a restore of this base needs. It includes the follow-up commands that were still to be processed. */
   readonly firstLogPosition: number;
   readonly lastLogPosition: number;
   /** The history has the records up to here. Undefined: the base has none. */
@@ -37,7 +37,10 @@ export interface BaseFacts {
   readonly partitionCount: number;
   /** The last time that partitions were deleted. */
   readonly deletion?: Deletion | undefined;
-  /** By sender (partition id - 1): no command in the base has a later cause in the sender's log. */
+  /**
+   * For each partition (index: id - 1), the highest position in its log that has caused a command in this base. A consistent restore must
+   * take that partition at least so far.
+   */
   readonly causes: readonly number[];
   readonly identity: string;
   /** The feature level in force, the form of the records, and the version that wrote the base. */
@@ -56,7 +59,7 @@ export interface Base extends BaseFacts {
 /** `state`: the pieces of `StateStore.copy`. `history`: the bytes of the SQLite file, in order. */
 export type BaseContents = Partial<Record<'state' | 'history', AsyncIterable<Uint8Array> | Iterable<Uint8Array>>>;
 
-/** Writes a base. `writer` keeps the bases of two leaders apart: their term. */
+/** Writes a base. `writer` is the leader's Raft term, which keeps the ids of two leaders' bases apart. */
 export async function putBase(
   place: PartitionPlace,
   facts: BaseFacts,
@@ -73,7 +76,7 @@ export async function putBase(
         base[kind].push(await putCompressed(place.store, partKey(place, id, kind, base[kind].length), part, compress));
     }
   } catch (error) {
-    // What cannot be deleted now is left to the retention.
+    // Parts that cannot be deleted now are deleted later, when old objects expire.
     await place.store.delete(partsOfBase(place, base).map(({ key }) => key)).catch(() => undefined);
     throw error;
   }
@@ -102,7 +105,7 @@ export async function listBases(place: PartitionPlace, onDamage: (message: strin
       onDamage(error.message);
     }
   }
-  // The empty state of a partition that was added again comes behind the bases of the deleted one.
+  // The empty base of a re-added partition has position 0, but must sort after the bases of the deleted partition with the same id.
   const positionOf = ({ position, firstLogPosition }: Base): number => Math.max(position, firstLogPosition - 1);
   return bases.sort((left, right) => positionOf(left) - positionOf(right) || left.timeMs - right.timeMs);
 }

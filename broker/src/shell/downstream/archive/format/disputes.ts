@@ -1,26 +1,27 @@
 /**
- * Notes that two running brokers had the data of one partition. The archive keeps the past of the one that wrote first, and cannot tell
- * which is the original. Only the other one learns of it, and it may be gone when somebody restores.
+ * Records a dispute in the archive (the continuous backup): two running brokers, the original and a clone of its data, have written
+ * different logs for one partition. The archive keeps the log of the one that wrote first, and cannot tell which is the original. Only the
+ * other broker notices, and it may be gone when somebody restores. So it leaves a note, an empty document, to warn restores.
  */
 import { ArchiveError, type ArchiveStore } from '../stores/archive-store.ts';
 import { putDocument } from './objects.ts';
 import type { PartitionPlace } from './timelines.ts';
 
-/** The name says all, so a damaged note counts, too. */
+/** A note's name holds all its data (partition, position, time), so a note with damaged content still counts. */
 const NOTE_NAME = /\/(\d+)-(\d+)-(\d+)\.json$/;
 
 /** The archive has log that the broker has not written. */
 export class AnotherPast extends ArchiveError {}
 
-/** Where two pasts of a partition part. */
+/** Where the two logs of a partition diverge. */
 export interface Fork {
   /** The chunks that begin here or later may be those of a clone. */
   readonly position: number;
-  /** Both pasts have the same commands up to this time. Milliseconds since 1970. */
+  /** Both logs have the same commands up to this time. Milliseconds since 1970. */
   readonly sharedMs: number;
 }
 
-/** What the notes of a timeline say. */
+/** The summary of all notes of a timeline (one unbroken history of the cluster). */
 export interface Dispute {
   /** The earliest {@link Fork.position} by partition id. */
   readonly positions: ReadonlyMap<number, number>;

@@ -16,7 +16,7 @@ const FOLDER_DIGITS = 10;
 /** Chunks that are fetched ahead of their reader. */
 const READ_AHEAD = 8;
 const CHUNK_NAME = /\/(\d{16})-(\d{16})-(\d+)$/;
-/** What only a frame in a segment has. */
+/** Placeholders for the header fields that only the log's segment files store. */
 const NO_FRAME = { crc: 0, frameBytes: 0, flushedPosition: 0, salt: 0, previousCrc: 0, epoch: 0 } satisfies Partial<FrameHeader>;
 
 /** What the key of a chunk says. */
@@ -75,8 +75,8 @@ export async function getChunk({ store }: Pick<PartitionPlace, 'store'>, chunk: 
 }
 
 /**
- * Reads the batches of `chunks` from the one with `fromPosition` to the one with `toPosition`, or to the end. Each batch
- * comes once, in order. Rejects if a position in between is missing, or if the chunks are not of one past.
+ * Reads the batches of `chunks` from the one with `fromPosition` to the one with `toPosition`, or to the end. Each batch comes once, in
+ * order. Rejects if a position in between is missing, or if the chunks contradict each other because a clone of a broker wrote some.
  */
 export async function* readLog(
   place: PartitionPlace,
@@ -133,7 +133,7 @@ async function* fetchAhead(place: PartitionPlace, needed: readonly NeededChunk[]
   for (let asked = 0; asked < needed.length || fetched.length > 0;) {
     for (; asked < needed.length && fetched.length < READ_AHEAD; asked++) {
       fetched.push(fetch(needed[asked] as NeededChunk));
-      // The error is thrown when the turn of the chunk comes.
+      // Avoids an unhandled rejection. The error is thrown when the reader reaches this chunk.
       fetched.at(-1)?.catch(() => undefined);
     }
     yield (await fetched.shift()) ?? [];

@@ -1,12 +1,15 @@
 /**
- * Marks say how far the log of a partition is archived. Without them, an idle partition would look like one whose uploads
- * have stopped.
+ * A mark is a small document in the archive that says up to which position and time the log of a partition is archived, in objects called
+ * chunks. Without marks, an idle partition would look like one whose uploads have stopped. Marks have three kinds of keys:
+ * - The newest mark, which is overwritten.
+ * - Interim marks, each under a new key, because object stores limit the writes to one key.
+ * - Kept marks: the last mark before each gap in the archived log.
  */
 import type { Deletion } from '../../../../core/engine/state/partition-removal.ts';
 import { DamagedObject, getDocument, putDocument } from './objects.ts';
 import { type PartitionPlace, partitionFolder, sortable } from './timelines.ts';
 
-/** What a standby compares with its own. */
+/** The settings of the archiving cluster. A standby compares them with its own, and warns of differences. */
 export interface SiteSettings {
   /** Values by flag, without secrets. */
   readonly flags: Readonly<Record<string, string>>;
@@ -24,15 +27,18 @@ export interface Mark {
   readonly untilMs: number;
   /** Partitions that the cluster had then. */
   readonly partitionCount: number;
-  /** The last that is known of a lower count. Earlier times need no log of the added partitions. Only partition 1 has it. */
+  /** The last known time with fewer partitions. Earlier times need no log of the added partitions. Only in marks of partition 1. */
   readonly formerCount?: Counted | undefined;
   /** The last time that partitions were deleted. */
   readonly deletion?: Deletion | undefined;
-  /** For the next leader: where that chunk begins, where the log without a gap begins, and the newest point with a base. */
+  /**
+   * Lets the next leader go on without a full listing: the first position of the last chunk, the first position after the last gap, and the
+   * newest time that can be restored.
+   */
   readonly chunkPosition?: number;
   readonly runPosition?: number;
   readonly restorableMs?: number;
-  /** Those of the leader. Only partition 1 has them. */
+  /** The settings of the leader. Only in marks of partition 1. */
   readonly settings?: SiteSettings | undefined;
 }
 
@@ -41,14 +47,14 @@ export function putMark(place: PartitionPlace, mark: Mark): Promise<void> {
   return putDocument(place.store, newestKey(place), mark);
 }
 
-/** Writes a mark under a key of its own, and resolves with that. Every release takes it for a kept mark. */
+/** Writes a mark under a key of its own, and resolves with that key. Older releases read it as they read a kept mark. */
 export async function putInterimMark(place: PartitionPlace, mark: Mark): Promise<string> {
   const key = interimKey(place, mark);
   await putDocument(place.store, key, mark);
   return key;
 }
 
-/** Their keys, by position and time. `after`: only those of later marks. */
+/** The keys of the interim marks, by position and time. `after`: only those of later marks. */
 export async function listInterimMarks(place: PartitionPlace, after?: Mark): Promise<readonly string[]> {
   const keys: string[] = [];
   for await (const { key } of place.store.list(`${folderOf(place)}interim/`, after && interimKey(place, after))) keys.push(key);
@@ -64,7 +70,7 @@ export function keptMarkKey(place: PartitionPlace, { position }: Mark): string {
   return `${folderOf(place)}${sortable(position)}.json`;
 }
 
-/** The last mark under any key. Resolves with undefined if there is none, or if it is damaged: the next one replaces it. */
+/** The latest mark, be it the newest or an interim one. Resolves with undefined if there is none or it is damaged. */
 export async function getMark(place: PartitionPlace): Promise<Mark | undefined> {
   const mark = await peekMark(place);
   const key = place.store.isMetered === true ? (await listInterimMarks(place, mark)).at(-1) : undefined;

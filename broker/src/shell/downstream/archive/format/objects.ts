@@ -9,7 +9,7 @@ import { ArchiveError, type ArchiveStore } from '../stores/archive-store.ts';
 /** It increases when older versions could misread an archive. */
 const ARCHIVE_FORMAT = 1;
 
-/** The header: this mark, the checksum of all behind it, the format, and the size of the content. 32 bits each. */
+/** The header: this magic number, the checksum of all that follows, the format, and the size of the content. 32 bits each. */
 const MARK = Buffer.from('MRAR', 'latin1');
 export const HEADER_BYTES = 16;
 /** Brotli is the fastest compression that all supported versions of Node have. */
@@ -29,7 +29,7 @@ export const compressInPool: Compress = (content) =>
     params: { [constants.BROTLI_PARAM_QUALITY]: QUALITY, [constants.BROTLI_PARAM_SIZE_HINT]: content.length },
   });
 
-/** What a manifest says of a compressed object. */
+/** The size and checksum of a compressed object. The manifest of a backup lists them for each of its parts. */
 export interface ObjectSum {
   readonly bytes: number;
   readonly checksum: number;

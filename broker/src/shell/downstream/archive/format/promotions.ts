@@ -1,10 +1,14 @@
 /**
- * What a standby tells the cluster that it follows. Both reach the archive, so they need no connection to each other. A
- * restored cluster writes the same fence at its resume. The retention leaves these documents alone, because a former site may
- * return at any time.
+ * The documents in the archive by which a standby replaces the cluster that it follows. Both reach the archive, so they need no connection
+ * to each other. A timeline is one unbroken history of a cluster, and a promotion replaces it with a successor.
  *
- * A promotion is replaced as it goes on, so rivals could overwrite it. They first create a claim, which is written only once, and
- * then all write what it says. Readers need claims only if the promotion is damaged or gone. Earlier releases do not know them.
+ * Each timeline has one promotion document. In the state `promoted` it is a fence: the brokers of that timeline stop when they read it. A
+ * restored cluster writes the same fence when it resumes. These documents never expire, because a former site may return at any time.
+ *
+ * The promotion document is overwritten as the promotion goes on, so rivals (other standbys, a restored cluster, a cancellation) could
+ * overwrite each other. Each therefore first creates a claim, a write-once document, and then writes what the winning claim says. There is
+ * a claim for each attempt, and one for the cut: the positions at which the successor takes over. Readers need claims only if the promotion
+ * document is damaged or gone. Earlier releases do not know claims.
  */
 import type { ArchiveStore } from '../stores/archive-store.ts';
 import { createDocument, DamagedObject, getDocument, ignoreDamage, putDocument } from './objects.ts';
@@ -43,14 +47,14 @@ export function putPromotion(store: ArchiveStore, timeline: string, promotion: P
 }
 
 /**
- * Ends an attempt as `promoted` or `canceled`, unless a rival has ended it. Resolves with the outcome that counts. The loser writes it,
- * too, because the winner may be gone. A wish with a cut also claims that.
+ * Ends an attempt with the outcome in `wish`, `promoted` or `canceled`, unless a rival has ended it first. Resolves with the winning
+ * outcome. The loser writes that outcome too, because the winner may have died. If `wish` has cut positions, the cut is claimed as well.
  */
 export async function decidePromotion(store: ArchiveStore, timeline: string, wish: Promotion): Promise<Promotion> {
   const { cutPositions, ...fence } = wish;
   const claimed = await createDocument<Promotion>(store, claimKey(timeline, wish.attempt), fence);
   const found = await getPromotion(store, timeline);
-  // An earlier release, or a standby that was promoted as it is, has not claimed the attempt.
+  // An earlier release, or a standby that was promoted with `--as-is`, writes its fence without a claim of the attempt.
   const outcome = found?.state === 'promoted' ? found : claimed;
   if (outcome.state === 'promoted' && outcome.successor === wish.successor && cutPositions !== undefined)
     return decideCut(store, timeline, wish);
@@ -75,7 +79,10 @@ export async function ensureCut(store: ArchiveStore, timeline: string, wish: Pro
   return last?.cutPositions === undefined ? decideCut(store, timeline, wish) : last;
 }
 
-/** A canceled attempt proves nothing, because a later one may have no claim. The cut overrides the attempts, and is listed last. */
+/**
+ * Rebuilds the fence from the claims; undefined if none says `promoted`. A canceled attempt does not prove that there is no fence, because
+ * a later attempt may have no claim. The claim of the cut overrides those of attempts, and is listed last.
+ */
 export async function claimedFence(store: ArchiveStore, timeline: string): Promise<Promotion | undefined> {
   let fence: Promotion | undefined;
   for await (const { key } of store.list(`claims/${timeline}/`)) {

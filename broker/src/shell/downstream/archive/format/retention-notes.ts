@@ -1,8 +1,11 @@
-/** What the retention of a partition remembers. Without this document, it deletes nothing until it has seen time pass. */
+/**
+ * The bookkeeping of the retention, which periodically deletes a partition's expired backups and log from the archive. It measures age by
+ * the time that leaders have seen pass, so a clock that jumps expires nothing. If this document is lost, that measurement starts anew.
+ */
 import { DamagedObject, getDocument, putDocument } from './objects.ts';
 import { type PartitionPlace, partitionFolder } from './timelines.ts';
 
-/** One run of the retention. */
+/** One execution of the retention. */
 export interface Moment {
   /** The newest point that could be restored, by the clocks of the brokers. Milliseconds since 1970. */
   readonly timeMs: number;
@@ -13,11 +16,14 @@ export interface Moment {
 export interface RetentionNotes {
   /** The oldest first. */
   readonly moments: readonly Moment[];
-  /** By other timeline: its end, and the value of `passedMs` since which it has had that end. */
+  /**
+   * For each other timeline (another history of the cluster, before or after a restore): the time at which its log ends, and the value of
+   * `passedMs` when that end was first seen. It is deleted once its end has stayed the same for long enough.
+   */
   readonly ended: Readonly<Record<string, { readonly untilMs: number; readonly passedMs: number }>>;
   /** The retention may have deleted log before this position. */
   readonly deletedBefore: number;
-  /** It has noted all its deletions behind this position. Undefined while a release that notes none may lead. */
+  /** Every deletion after this position is recorded in `deletedBefore`. Undefined while an older release, which records none, may lead. */
   readonly notedFrom?: number | undefined;
 }
 

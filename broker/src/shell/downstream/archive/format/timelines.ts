@@ -26,7 +26,7 @@ const TIMELINE_BYTES = 6;
 
 /** The cluster that an archive belongs to. It stays the same in all timelines. */
 export interface ArchiveOwner {
-  /** That of the timeline in which the archive began. */
+  /** The cluster's identity in the timeline in which the archive began. */
   readonly identity: string;
   /** The value of `--cluster-id`. */
   readonly clusterId: number;
@@ -84,7 +84,7 @@ export async function listPartitions(store: ArchiveStore, timeline: string): Pro
   return ids.sort((left, right) => left - right).map((partitionId) => ({ store, timeline, partitionId }));
 }
 
-/** Rejects if the store has no archive. `onDamage` hears of a damaged copy if the other one is intact. */
+/** Rejects if the store has no archive. If one copy of the owner is damaged and the other intact, `onDamage` is called. */
 export async function readOwner(store: ArchiveStore, onDamage: (message: string) => void): Promise<ArchiveOwner> {
   const copies = await ownerCopies(store);
   const [owner, damage] = [copies.find(isOwner), copies.find((copy) => copy instanceof DamagedObject)];
@@ -111,7 +111,7 @@ export async function claimArchive(store: ArchiveStore, owner: ArchiveOwner): Pr
   for (const [index, key] of OWNER_KEYS.entries()) if (!isOwner(copies[index])) await putDocument(store, key, found ?? owner);
 }
 
-/** Throws if the archive of the cluster with the identity `found` is not that of the own one. */
+/** Throws if the archive's owner, with the identity `found`, is another cluster than the one with the identity `own`. */
 export function checkOwner(store: ArchiveStore, found: string, own: string): void {
   if (isSameCluster(found, own)) return;
   throw new ArchiveError(

@@ -20,7 +20,7 @@ export interface StoredObject {
 export interface ArchiveStore {
   /** The folder or URL, for messages. */
   readonly location: string;
-  /** Whether requests cost money, and the writes to one key are limited, as in object stores. See `../pace.ts`. */
+  /** Whether requests cost money, and the writes to one key are limited, as in object stores. An idle cluster then uses it less often. */
   readonly isMetered?: boolean | undefined;
   /** Creates or replaces an object, and resolves when it is durable. Readers see all of it or nothing. */
   put(key: string, content: Uint8Array): Promise<void>;

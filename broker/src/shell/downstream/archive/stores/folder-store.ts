@@ -112,12 +112,12 @@ export class FolderStore implements ArchiveStore {
     return result;
   }
 
-  /** Those of folders end with `/`. */
+  /** Returns the sorted keys directly in a folder. The keys of subfolders end with `/`. */
   async #keysIn(folder: string): Promise<readonly string[]> {
     return (await this.#entriesIn(folder)).map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`).sort();
   }
 
-  /** Hidden ones belong to others, such as the `.snapshot` folders of a file server, which have copies of our objects. */
+  /** Leaves out hidden entries. They belong to others, such as the `.snapshot` folders of a file server, with copies of our objects. */
   async #entriesIn(folder: string): Promise<readonly Dirent[]> {
     const read = () => unlessMissing(readdir(join(this.location, folder), { withFileTypes: true }));
     return ((await this.#inTurn(`list ${folder}`, read)) ?? []).filter(({ name }) => !name.startsWith('.'));
@@ -139,7 +139,7 @@ export class FolderStore implements ArchiveStore {
     try {
       for (let inner = folder; inner !== '.'; inner = dirname(inner)) await rmdir(join(this.location, inner));
     } catch {
-      // It has other files.
+      // The folder is not empty, so it and its parents stay.
     }
   }
 }

@@ -5,7 +5,7 @@ interface SdkError {
   /** For an answer of the store, its error code. */
   readonly name: string;
   readonly message: string;
-  /** That of Node, for a connection that has failed. */
+  /** Node's error code, for a connection that has failed. */
   readonly code?: string;
   readonly $metadata?: { readonly httpStatusCode?: number };
 }
@@ -74,17 +74,20 @@ export function isContended(error: unknown): boolean {
   return (error as SdkError).name === 'ConditionalRequestConflict';
 }
 
-/** Stores differ in how they refuse a header. An error with another cause comes again without it. */
+/**
+ * Whether the store may have refused a header that it does not know. Stores differ here, so this guesses widely: an error with another
+ * cause recurs when the request is repeated without the header.
+ */
 export function mayBeUnsupported(error: unknown): boolean {
   return statusOf(error) === 501 || (statusOf(error) === 400 && (error as SdkError).name !== 'RequestTimeout');
 }
 
-/** Stores refuse old keys with many codes, but with few statuses. */
+/** Whether the credentials may be outdated. Stores refuse those with many error codes, but with few HTTP statuses. */
 export function mayBeCredentials(error: unknown): boolean {
   return [400, 401, 403].includes(statusOf(error)) || (error as SdkError).name === 'CredentialsProviderError';
 }
 
-/** `failure` says which call has failed. */
+/** Turns an error of the SDK into one with the cause and a remedy. `failure` says which call has failed. */
 export function explained(failure: string, error: unknown): ArchiveError {
   const { name, message, code } = error as SdkError;
   const status = statusOf(error);

@@ -19,7 +19,7 @@ export function* bucketWarnings(written: PutObjectOutput, rules: readonly Lifecy
   yield `the bucket keeps versions, so the retention frees no space: add a lifecycle rule that expires noncurrent versions and delete markers${unknown}`;
 }
 
-/** Objects of the archive have no tags. */
+/** Whether a lifecycle rule applies to the archive's objects. They have no tags, so a rule that filters by tag does not. */
 function covers(rule: LifecycleRule, prefix: string): boolean {
   // The SDK deprecates the prefix outside the filter, but older rules have it.
   const { Filter: filter, Prefix: former }: Pick<LifecycleRule, 'Filter'> & { readonly Prefix?: string | undefined } = rule;

@@ -104,7 +104,7 @@ export class S3Store implements ArchiveStore {
       // Node has no MD5 in FIPS mode.
       const sum = this.#sendsMd5 && !getFips() ? { ContentMD5: createHash('md5').update(content).digest('base64') } : {};
       const upload = async (attempt: number): Promise<void> => {
-        // All leaders write the same owner into a new archive.
+        // Before a retry, see whether the object is there by now: all leaders write the same `archive.json` into a new archive.
         const found = attempt === 1 ? undefined : await this.get(key).catch(() => undefined);
         if (found !== undefined && (condition !== undefined || Buffer.compare(found, content) === 0)) return;
         const written = await client.send(new PutObjectCommand({ ...this.#object(key), ...sum, ...condition, Body: content }), options);
@@ -168,7 +168,7 @@ export class S3Store implements ArchiveStore {
     this.#client.destroy();
   }
 
-  /** The archive works without the right to read the lifecycle. */
+  /** Warns once of harmful settings of the bucket. Errors are ignored: the archive works without the right to read the lifecycle. */
   async #checkSettings(written: PutObjectOutput): Promise<void> {
     const warn = this.#warn;
     if (warn === undefined) return;
@@ -232,7 +232,9 @@ export class S3Store implements ArchiveStore {
   }
 }
 
-/** A part of a listing would look like lost objects, and a token that comes again would be followed for ever. */
+/**
+ * Says what is wrong with a page of a listing. A partial listing would look like lost objects, and a repeated token would loop for ever.
+ */
 function faultOf(page: ListObjectsV2CommandOutput, usedTokens: ReadonlySet<string>): string | undefined {
   const { IsTruncated, NextContinuationToken: next = '', Name, KeyCount, Contents, CommonPrefixes } = page;
   if ((IsTruncated ?? Name ?? KeyCount ?? Contents ?? CommonPrefixes) === undefined) return 'the answer is no listing';

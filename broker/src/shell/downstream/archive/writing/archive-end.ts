@@ -1,4 +1,8 @@
-/** Finds where the archive of a partition ends, so that a new leader can go on from there. */
+/**
+ * Finds where the archived log of a partition ends, so that a new leader can go on from there, and checks that it matches the leader's log.
+ * The archive holds the log in chunks, and a mark (a small document) points at a recent chunk. A fork is the position from which the
+ * archived log differs from the leader's, because a clone of a broker has written it.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { LogBatch } from '../../../partition/log/batch.ts';
 import { type CommittedLog, readCommitted } from '../../../partition/replica/records/record-reader.ts';
@@ -11,7 +15,7 @@ import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
 import { hasRecords, timeOf } from './batch-times.ts';
 
-/** So much of the own log is searched for its first record behind a fork, in bytes. Only entries of Raft can precede it. */
+/** Bytes of the leader's log that are searched for its first record after a fork. Only Raft's own entries can precede that record. */
 const FORK_BYTES = 64 * 1024;
 
 export interface ArchiveEnd extends Required<Omit<Mark, 'partitionCount' | 'formerCount' | 'deletion' | 'settings'>> {
@@ -19,7 +23,7 @@ export interface ArchiveEnd extends Required<Omit<Mark, 'partitionCount' | 'form
   readonly counts?: readonly (Counted | undefined)[] | undefined;
 }
 
-/** Resolves with undefined if the archive has no log of the partition. Rejects if it has another past than `committed`. */
+/** Resolves with undefined if the archive has no log of the partition. Rejects if its log differs from `committed`. */
 export async function findArchiveEnd(place: PartitionPlace, committed: CommittedLog): Promise<ArchiveEnd | undefined> {
   const mark = await getMark(place);
   const newest = await chunksFrom(place, mark?.chunkPosition ?? 0);
@@ -31,7 +35,7 @@ export async function findArchiveEnd(place: PartitionPlace, committed: Committed
   try {
     await checkSamePast(place, last, committed);
   } catch (error) {
-    // The next try writes it again, or leaves a gap and takes a base.
+    // Delete the damaged chunk. The next try uploads it again or, if the log is gone, leaves a gap and takes a full backup.
     if (error instanceof DamagedObject) await place.store.delete([last.key]);
     throw error;
   }
@@ -47,7 +51,7 @@ async function chunksFrom(place: PartitionPlace, position: number): Promise<read
   return chunks;
 }
 
-/** Finds the first chunk from `fromPosition` on that is not of the own log. Resolves with undefined if there is none. */
+/** Finds the first chunk from `fromPosition` on that differs from this broker's log. Resolves with undefined if there is none. */
 export async function findFork(place: PartitionPlace, fromPosition: number, committed: CommittedLog): Promise<Fork | undefined> {
   for await (const chunk of listChunks(place, fromPosition)) {
     try {
@@ -58,7 +62,7 @@ export async function findFork(place: PartitionPlace, fromPosition: number, comm
       const reader = readCommitted(committed, Math.max(chunk.firstPosition, committed.log.firstPosition));
       const read = reader.next(FORK_BYTES);
       reader.close();
-      // The archive has the other's commands from there on, and lacks the own ones.
+      // From the fork on, the archive has the other writer's commands and lacks this broker's. So the earlier of the two times counts.
       const pasts = [isProblem(read) ? [] : (read?.batches ?? []), await getChunk(place, chunk)];
       const firstMs = Math.min(chunk.untilMs, ...pasts.map(firstTimeOf));
       return { position: chunk.firstPosition, sharedMs: firstMs - 1 };
@@ -76,7 +80,10 @@ function firstTimeOf(batches: readonly LogBatch[]): number {
   }
 }
 
-/** A leader has all committed batches. If it lacks an archived one, its data is an old copy, or was recovered by force. */
+/**
+ * Rejects with `AnotherPast` if the last batch of a chunk is not in this broker's log. A leader has all committed batches, so if it lacks
+ * an archived one, its data is an old copy or was recovered by force, or a clone has written.
+ */
 export async function checkSamePast(place: PartitionPlace, chunk: LogChunk, committed: CommittedLog): Promise<void> {
   const archived = (await getChunk(place, chunk)).at(-1);
   if (archived === undefined || archived.firstPosition < committed.log.firstPosition) return;

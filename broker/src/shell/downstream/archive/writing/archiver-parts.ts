@@ -1,4 +1,7 @@
-/** What the archiver of a partition needs of its broker. */
+/**
+ * The settings and dependencies of the archiver, which continuously copies a partition's log, and now and then a base (a full backup of its
+ * state and history), to a folder or an object store.
+ */
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import type { OpenedPartition } from '../../../partition/replica/open-options.ts';
 import type { Snapshot } from '../../../partition/store/snapshot.ts';
@@ -14,11 +17,11 @@ export type ArchivedReplica = Pick<
 >;
 
 export interface ArchiveSettings {
-  /** Time between two bases, in milliseconds. Multiples of it count, so all partitions take theirs together. */
+  /** Time between two bases, in milliseconds. Bases are due at multiples of it since 1970, so all partitions take theirs together. */
   readonly baseIntervalMs: number;
-  /** Each moment of so long a time can be restored, in milliseconds. */
+  /** Any time within this period can be restored, in milliseconds. */
   readonly keepLogMs: number;
-  /** The moments of the bases of so long a time can be restored, in milliseconds. */
+  /** Within this period, the times of the bases can be restored. In milliseconds. */
   readonly keepBasesMs: number;
   /** Log that a replica keeps while the store is down or slow. Beyond that, and on a full disk, the archive gets a gap. Undefined: all of it. */
   readonly backlogBytesMax?: number | undefined;
@@ -34,7 +37,7 @@ export interface ArchiverParts {
   readonly clusterId: number;
   readonly firstPartitionCount: number;
   readonly build: string;
-  /** For standbys. */
+  /** The broker's flags. They are written to the archive, so that a standby can compare them with its own. */
   readonly flags?: SiteSettings['flags'];
   /** Undefined until the broker has learned the identity of its cluster. */
   identity(): string | undefined;

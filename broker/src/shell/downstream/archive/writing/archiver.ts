@@ -1,4 +1,7 @@
-/** Archives the replicas of a broker. */
+/**
+ * The archiver of a broker. It keeps one `PartitionArchiver` for each replica, which copies the log and bases (full backups) to the archive
+ * while the replica leads, and it passes requests on to them.
+ */
 
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { getPromotion } from '../format/promotions.ts';
@@ -38,7 +41,10 @@ export class Archiver {
     void this.#takeover.prepare();
   }
 
-  /** See {@link Takeover.run}. A store that does not work must not keep a cluster from its work. */
+  /**
+   * Records in the archive that this restored cluster replaces the former ones. Resolves with a reason if the cluster must not resume. An
+   * error of the store is only logged, because a broken store must not keep a cluster from its work.
+   */
   takeOver(): Promise<string | undefined> {
     return this.#takeover.run().catch((error: Error) => {
       this.#parts.log.error(
@@ -49,7 +55,9 @@ export class Archiver {
     });
   }
 
-  /** Nobody archives during a hand-over, which takes over a second if it fails. */
+  /**
+   * Uploads the committed log before the leadership is handed over. Nobody archives meanwhile, and a failed hand-over takes over a second.
+   */
   async willHandOver(partitionId: number): Promise<void> {
     await this.#partitions.get(partitionId)?.flush();
   }
@@ -59,7 +67,10 @@ export class Archiver {
     this.#partitions.delete(partitionId);
   }
 
-  /** Takes the outcome of each look for the fence. Uploads can work while these looks fail. */
+  /**
+   * Takes the outcome of each poll for the fence, the document that says that this cluster was replaced. It is reported apart from the
+   * uploads, which can work while these polls fail.
+   */
   noteFenceError(error: Error | undefined): void {
     const problem = error === undefined ? '' : `the broker cannot check that it has not been replaced: ${error.message}`;
     if (problem !== '' && this.#fenceProblem === '') this.#parts.log.warn({}, problem);
@@ -68,7 +79,7 @@ export class Archiver {
 
   status(): readonly ArchiveStatus[] {
     const { keepLogMs, baseIntervalMs, keepBasesMs } = this.#parts.settings;
-    // The log is deleted only up to a base.
+    // The log is deleted only up to a base, so it can stay one interval longer than `keepLogMs`.
     const keptMs = Math.max(keepLogMs + baseIntervalMs, keepBasesMs);
     return [...this.#partitions.values()].map((partition) => {
       const status = partition.status();
@@ -80,24 +91,27 @@ export class Archiver {
     return this.#partitions.get(partitionId)?.lacksRecords ?? true;
   }
 
-  /** See {@link PartitionArchiver.backUp}. */
+  /** Takes a base of a partition, and resolves when it can be restored. */
   async backUp(partitionId: number): Promise<TakenBase | Problem> {
     return (await this.#partitions.get(partitionId)?.backUp()) ?? notHere(partitionId);
   }
 
-  /** See {@link PartitionArchiver.confirm}. */
+  /** Checks that the store has all that a partition's restore to `timeMs` needs. */
   async confirm(partitionId: number, timeMs: number): Promise<Problem | undefined> {
     const partition = this.#partitions.get(partitionId);
     return partition === undefined ? notHere(partitionId) : partition.confirm(timeMs);
   }
 
-  /** See {@link PartitionArchiver.confirmShared}. */
+  /** Checks that this broker's store can restore all partitions to `timeMs`, which shows that the brokers share one store. */
   async confirmShared(partitionId: number, timeMs: number, partitionCount: number): Promise<Problem | undefined> {
     const partition = this.#partitions.get(partitionId);
     return partition === undefined ? notHere(partitionId) : partition.confirmShared(timeMs, partitionCount);
   }
 
-  /** See {@link PartitionArchiver.barrier}. It fails if a standby was promoted, which may have read the archive before. */
+  /**
+   * Resolves when all that the partition has processed is archived. It fails if a standby was promoted, because that standby may have read
+   * the archive before this upload.
+   */
   async barrier(partitionId: number): Promise<Problem | undefined> {
     const partition = this.#partitions.get(partitionId);
     const refusal = partition === undefined ? notHere(partitionId) : await partition.barrier();

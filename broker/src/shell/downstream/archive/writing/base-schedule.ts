@@ -1,4 +1,6 @@
-/** Decides when the leader of a partition takes a base and deletes old objects. */
+/**
+ * Decides when the leader of a partition writes a base (a full backup of state and history) to the archive, and deletes expired objects.
+ */
 
 import { Backoff } from '../../../platform/backoff.ts';
 import { type Base, type BaseFacts, completeBases } from '../format/bases.ts';
@@ -11,10 +13,13 @@ import { type BaseOrder, putOrigin, takeBase } from './take-base.ts';
 const RETRY_PAUSES = { firstMs: 2_000, maxMs: 600_000 };
 /** Old objects are deleted at least this often, and four times within the time that the log is kept. In milliseconds. */
 const RETENTION_MS_MAX = 3_600_000;
-/** A new leader begins with this pause and doubles it, because only the time between two of its runs counts. In milliseconds. */
+/**
+ * A new leader begins with this pause between deletions, and doubles it. Objects age only by the time between two deletions of one leader,
+ * so with frequent elections a long pause would let nothing expire. In milliseconds.
+ */
 const RETENTION_MS_MIN = 300_000;
 
-/** A base may be so much newer than the clock and the log, in milliseconds. */
+/** A base whose time is further ahead of both the clock and the log came from a wrong clock. In milliseconds. */
 const AHEAD_MS_MAX = 3_600_000;
 
 /** Runs the bases of all partitions of a broker one after the other, which limits memory and copies of the history. */
@@ -75,7 +80,7 @@ export class BaseSchedule {
     const nowMs = platform.clock.monotonicMs();
     const reason = this.#taking > 0 || nowMs < this.#retryAtMs ? undefined : this.#reasonFor(end);
     if (reason !== undefined) this.take(reason, end).catch(() => undefined);
-    // Until the resume, the operator may find that the restore must be repeated.
+    // A restored cluster deletes nothing until it is resumed, because the operator may find that the restore must be repeated.
     if (this.#isDeleting || nowMs < this.#retentionAtMs || this.#order.replica.state().timeline.isPaused) return;
     this.#retentionAtMs = nowMs + Math.min(this.#retentionMs, settings.keepLogMs / 4);
     this.#retentionMs = Math.min(RETENTION_MS_MAX, 2 * this.#retentionMs);
@@ -111,7 +116,7 @@ export class BaseSchedule {
     const periods = Math.floor(untilMs / baseIntervalMs) - Math.floor(newest.timeMs / baseIntervalMs);
     // A base from a clock that was far ahead must not end the schedule.
     if (periods > 0 || newest.timeMs - Math.max(untilMs, platform.clock.nowMs()) > AHEAD_MS_MAX) return 'schedule';
-    // Whoever has asked for the failed base was told.
+    // No base is due, so an earlier failure was of a requested base, and its caller has been told.
     this.#problem = '';
     return undefined;
   }

@@ -1,4 +1,8 @@
-/** Copies the committed log of a leader to the archive, chunk by chunk. */
+/**
+ * Copies the committed log of a leader to the archive, in objects called chunks. It also writes marks: small documents that say up to which
+ * time the archived log is complete, and how many partitions the cluster has. A "run" here is a stretch of archived log without a gap, and
+ * a base is a full backup on top of which the log is replayed.
+ */
 import { LEVELS } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { LogBatch } from '../../../partition/log/batch.ts';
@@ -28,7 +32,7 @@ export interface UploadListener {
   gap(firstPosition: number, lastPosition: number): void;
   /** Whether a base and the log up to this end can be restored. */
   hasBase(end: ArchiveEnd): boolean;
-  /** Whether somebody needs a later end than this one, although the log has nothing new. */
+  /** Whether a mark with a later time than this end is needed, although the log has nothing new. */
   needsLater(end: ArchiveEnd): boolean;
 }
 
@@ -71,7 +75,7 @@ export class LogUpload {
     const nowMs = this.#timeIfAll(batches.at(-1)?.lastPosition ?? before?.position);
     // The time of the log may be ahead of the clock.
     const untilMs = Math.max(nowMs ?? 0, timeOf(batches.findLast(hasRecords), 'last') ?? before?.untilMs ?? 0);
-    // The next upload relies on the count in the mark for all chunks behind it.
+    // If partitions were added, write a mark first: the next upload assumes the mark's partition count for all chunks after it.
     if (before !== undefined && this.#hasGrown) await this.#advance(before, true);
     if (batches.length === 0) {
       if (before !== undefined && nowMs !== undefined && (this.#marks.isDue || this.#listener.needsLater(before)))
@@ -92,7 +96,7 @@ export class LogUpload {
     return this.#place.partitionId === 1 && last !== undefined && last.partitionCount < partitionCountOf(this.#parts, this.#replica);
   }
 
-  /** Returns the time if no command has been appended behind a position. */
+  /** Returns the current time if this replica leads and its log ends at `position`, since the archive is then complete up to now. */
   #timeIfAll(position: number | undefined): number | undefined {
     const { role, lastPosition } = this.#replica.partition.status();
     return role === 'leader' && lastPosition === position ? this.#parts.platform.clock.nowMs() : undefined;
@@ -112,13 +116,13 @@ export class LogUpload {
       await this.#listener.beginsAtOrigin(timeOf(batches.find(hasRecords), 'first') ?? platform.clock.nowMs());
     const { firstPosition, lastPosition } = await putChunk(this.#place, batches, untilMs, compress);
     this.#marks.noteChunk();
-    // What came before a whole log is that of a deleted partition.
+    // If this chunk begins the log, the earlier chunks belong to a deleted partition with the same id, and nothing is missing.
     if (before !== undefined && !beginsLog(firstPosition)) this.#listener.gap(before.position + 1, firstPosition - 1);
     const restorableMs = before?.restorableMs ?? 0;
     await this.#advance({ position: lastPosition, untilMs, chunkPosition: firstPosition, runPosition: firstPosition, restorableMs }, true);
   }
 
-  /** The log that a base of state and history needs. Older segments would be the next to be deleted. */
+  /** Where a new run begins: at the log that a base taken now would need. Older segments may be deleted at any moment. */
   #runStart(): number {
     const { firstPosition, snapshotPosition, exportedPosition } = this.#replica.partition.status();
     if (beginsLog(firstPosition)) return firstPosition;
@@ -130,7 +134,7 @@ export class LogUpload {
     const reader = (this.#reader ??= readCommitted(committedLog, position));
     const batches: LogBatch[] = [];
     let bytes = 0;
-    // A busy log grows with every turn.
+    // The end is fixed in advance, because a busy log grows while this loop yields to other work.
     for (const last = committedLog.committedPosition; bytes < CHUNK_BYTES && reader.nextPosition <= last;) {
       if (batches.length > 0) await turn();
       const read = reader.next(PIECE_BYTES);

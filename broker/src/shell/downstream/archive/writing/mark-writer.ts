@@ -1,6 +1,7 @@
 /**
- * Chooses the key of each mark. Object stores limit the versions of a key and the writes to it, so there the newest mark is replaced
- * rarely, and the marks in between get keys of their own.
+ * Writes the marks of a partition: small documents in the archive that say up to which position and time its log is archived. A folder has
+ * one key for the newest mark. Object stores are "metered": they charge for requests, and limit the versions of a key and the writes to it.
+ * So there the newest mark is replaced rarely, and the marks in between get keys of their own (interim marks).
  */
 import { listInterimMarks, type Mark, putInterimMark, putMark } from '../format/marks.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
@@ -21,11 +22,11 @@ const REFUSALS_MAX = 2;
 export class MarkWriter {
   readonly #parts: ArchiverParts;
   readonly #place: PartitionPlace;
-  /** By the monotonic clock: the last mark, the last try to replace the newest one, and the last chunk. */
+  /** By the monotonic clock: the last mark, the last try to replace the newest one, and the last upload of a chunk of log. */
   #markedAtMs = Number.NEGATIVE_INFINITY;
   #replacedAtMs = Number.NEGATIVE_INFINITY;
   #chunkAtMs = Number.NEGATIVE_INFINITY;
-  /** The period in which the newest mark was replaced. Undefined: it is out of date. */
+  /** The period of `IDLE_MARK_MS` in which the newest mark was replaced. Undefined: it must be replaced at the next chance. */
   #period: number | undefined;
   #refusals = 0;
   /** The oldest first. Undefined until those of former leaders are listed. */
@@ -36,7 +37,7 @@ export class MarkWriter {
     this.#place = place;
   }
 
-  /** Whether a mark is due that nobody waits for. */
+  /** Whether a routine mark is due, even if no caller needs one. */
   get isDue(): boolean {
     return this.#markedAtMs === Number.NEGATIVE_INFINITY || (this.#place.store.isMetered === true && this.#mayReplace);
   }
@@ -44,7 +45,7 @@ export class MarkWriter {
   /** Returns whether the chunk that was just written needs a mark. */
   noteChunk(): boolean {
     const nowMs = this.#parts.platform.clock.monotonicMs();
-    // The standby of an idle cluster reads only the newest mark.
+    // The standby of an idle cluster reads only the newest mark, so the first chunk after a silence must replace that.
     if (nowMs - this.#chunkAtMs >= IDLE_MARK_MS) this.#period = undefined;
     this.#chunkAtMs = nowMs;
     return this.isDue || nowMs - this.#markedAtMs >= BUSY_MARK_MS;
@@ -62,7 +63,7 @@ export class MarkWriter {
     this.#markedAtMs = this.#parts.platform.clock.monotonicMs();
   }
 
-  /** Periods follow the time of day, so that all partitions of an idle cluster end at the same time. */
+  /** Periods follow the wall clock, so that all partitions of an idle cluster write their marks at the same time. */
   get #periodNow(): number {
     return Math.floor(this.#parts.platform.clock.nowMs() / IDLE_MARK_MS);
   }
@@ -91,7 +92,7 @@ export class MarkWriter {
 
   async #add(mark: Mark): Promise<void> {
     const known = this.#interimKeys ?? (await listInterimMarks(this.#place));
-    // A write that fails may have had its effect.
+    // A write that fails may have had its effect, so the keys are listed again after a failure.
     this.#interimKeys = undefined;
     const key = await putInterimMark(this.#place, mark);
     const keys = [...known.filter((other) => other !== key), key];

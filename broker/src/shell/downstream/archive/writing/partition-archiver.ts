@@ -1,6 +1,10 @@
 /**
- * Archives one replica while it leads. As a follower it only learns how far the leader has come, and keeps the log behind
- * that. Nothing in the broker waits for it.
+ * Archives one replica while it leads: uploads its committed log in chunks, takes bases (full backups), and repairs the archive if the
+ * store loses objects. A restore point is a time for which the archive has a base and the log after it. A mark is a small document that
+ * says how far the archived log reaches.
+ *
+ * A follower only reads the leader's marks, and keeps the log that is not archived yet, in case it becomes the leader. Nothing in the
+ * broker waits for the archiver.
  */
 
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
@@ -22,7 +26,7 @@ import { findLossAt, findMissingPartition, type Loss, StoreWatch } from './store
 const HOLDS_LOG =
   "The log is kept for the archive, which is behind: repair its store as 'millrace status' says, or allow a gap with --archive-backlog";
 
-/** Time between two chunks, between two looks at the role and the size of the log, and between a follower's reads. In milliseconds. */
+/** Time between two chunks, between two checks of the role and the size of the log, and between a follower's reads. In milliseconds. */
 const CHUNK_MS = 1_000;
 const POLL_MS = 200;
 const FOLLOW_MS = 10_000;
@@ -50,7 +54,7 @@ export interface ArchiveStatus {
   readonly gaps: number;
   /** Why nothing is archived at present; empty if all is well. */
   readonly problem: string;
-  /** The longest time for which the archive has a record, in milliseconds. Older builds do not say it. */
+  /** The longest time for which the archive keeps a record, in milliseconds. Older builds do not send it. */
   readonly keptMs?: number;
 }
 
@@ -73,7 +77,7 @@ interface Lead {
   upload: LogUpload | undefined;
   /** The base of the newest restore point. */
   base?: Base | undefined;
-  /** What a check has missed in the store, until an upload has begun to replace it. */
+  /** What a check has found missing in the store. Cleared once an upload has begun to replace it. */
   loss?: Loss | undefined;
   /** From a loss until there is a restore point again. */
   isRebuilding?: boolean;
@@ -104,7 +108,7 @@ export class PartitionArchiver {
   #cancel: Cancel;
   #isClosed = false;
 
-  /** Its retention on the log lasts as long as the replica, because a replica also deletes log when it closes. */
+  /** The log retention that it adds is never removed, because a replica also deletes log when it closes. */
   constructor(parts: ArchiverParts, replica: ArchivedReplica, inTurn: InTurn = (run) => run(), activity?: Activity) {
     this.#parts = parts;
     this.#replica = replica;
@@ -214,7 +218,7 @@ export class PartitionArchiver {
   /** Resolves when all that any leader of the partition has processed before this call can be restored, or with the reason why not. */
   async barrier(): Promise<Problem | undefined> {
     const { partition } = this.#replica;
-    // Its commit proves that no other broker leads.
+    // Commit a command that changes nothing for users. That proves that no other broker leads.
     const answer = await partition.submit(
       { valueType: 'TIMELINE', intent: 'NOTE_CAUSES', key: -1, value: timelineValue.codec.initial },
       { exempt: true },
@@ -259,14 +263,14 @@ export class PartitionArchiver {
     if (!this.#isClosed) this.#cancel = platform.timers.schedule(delayMs, () => void this.#look());
   }
 
-  /** It does not wait for the store, because the replica may begin to lead meanwhile. */
+  /** Reads the leader's mark in the background. It does not wait for the store, because the replica may begin to lead meanwhile. */
   #follow(place: PartitionPlace): void {
     const { clock } = this.#parts.platform;
     const nowMs = clock.monotonicMs();
     if (nowMs < this.#dueAtMs || this.#begun > this.#ended) return;
     this.#dueAtMs = nowMs + FOLLOW_MS;
     if (this.#activity.isIdle && !this.lacksRecords && this.#restorableMs > 0) {
-      // The archive has all of this log. The estimate counts only from an election until the new leader has read the mark.
+      // An idle, fully archived log needs no read, so estimate. The estimate is used only after an election, until the mark is read.
       this.#restorableMs = Math.max(this.#restorableMs, clock.nowMs() - IDLE_MARK_MS);
       return;
     }
@@ -334,7 +338,7 @@ export class PartitionArchiver {
       );
     }
     if (!isLost && bases.newestMs > 0) return end;
-    // The mark may outlive what it describes.
+    // The mark may claim a restore point whose base is gone, so forget that point.
     this.#restorableMs = 0;
     return end && { ...end, restorableMs: 0 };
   }
@@ -350,7 +354,8 @@ export class PartitionArchiver {
     closeUpload(lead);
     lead.upload = new LogUpload(this.#parts, this.#replica, lead, end, {
       beginsAtOrigin: async (timeMs) => {
-        // An older log may be of a release that noted no causes, so its times have no consistent cut.
+        // Offer the empty state as a base only if this process began the log. An older log may be from a release that did not record
+        // dependencies between partitions, so it cannot be restored consistently.
         const openedMs = platform.clock.nowMs() - (platform.clock.monotonicMs() - this.#openedAtMs);
         if (timeMs >= openedMs - OPENING_MS_MAX) await bases.beginAtOrigin(timeMs);
       },

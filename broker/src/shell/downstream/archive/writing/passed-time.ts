@@ -1,4 +1,7 @@
-/** Ages by the time that was seen to pass. A clock that jumps ahead, and an outage, make nothing older. */
+/**
+ * Measures the age of archived objects, to decide when they expire. Only time that a leader has seen pass counts, so neither a clock that
+ * jumps ahead nor an outage makes anything older. A moment is one sample: the newest restorable time, and the total time passed.
+ */
 import type { Moment } from '../format/retention-notes.ts';
 
 /** Beyond so many moments, every second one is dropped. Then objects expire a little later. */
@@ -7,7 +10,7 @@ const MOMENTS_MAX = 1_000;
 /** Adds the present moment. `passedMs`: since the last one, by the monotonic clock. Those that `keepMs` does not need are dropped. */
 export function withMoment(moments: readonly Moment[], timeMs: number, passedMs: number, keepMs: number): readonly Moment[] {
   const last = moments.at(-1);
-  // While a partition is not archived, the time stands still.
+  // The passed time cannot grow faster than the newest restorable time, so it stands still while a partition is not archived.
   const totalMs = last === undefined ? 0 : last.passedMs + Math.floor(Math.max(0, Math.min(passedMs, timeMs - last.timeMs)));
   const needed = moments.slice(Math.max(0, lastOlder(moments, totalMs - keepMs)));
   return [...(needed.length < MOMENTS_MAX ? needed : needed.filter((_, index) => index % 2 === 0)), { timeMs, passedMs: totalMs }];

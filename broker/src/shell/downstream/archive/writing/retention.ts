@@ -1,7 +1,10 @@
 /**
- * Deletes what no promised point needs. Promised are all moments of `keepLogMs`, and the moments of the bases of
- * `keepBasesMs`. Both count back from the newest point that all partitions have, not from the clock: while one partition
- * is not archived, the others delete nothing more. And only time counts that the leaders have seen pass.
+ * Deletes the bases (full backups) and log chunks of the archive that no promised restore needs. Two things are promised: any time within
+ * `keepLogMs`, and the time of each base within `keepBasesMs`. Both count back from the newest time that all partitions can be restored to,
+ * not from the clock: while one partition is not archived, the others delete nothing more. Only time that the leaders have seen pass
+ * counts, so a clock that jumps expires nothing.
+ *
+ * Timelines other than the cluster's own (its histories before a restore, for example) are deleted when they have not grown for as long.
  */
 import { type Base, basesFolder, completeBases, listBases, manifestKey, timeOfBase } from '../format/bases.ts';
 import { listChunks } from '../format/log-chunks.ts';
@@ -12,9 +15,11 @@ import type { ArchiveStore } from '../stores/archive-store.ts';
 import type { ArchiveSettings } from './archiver-parts.ts';
 import { timeBefore, withMoment } from './passed-time.ts';
 
-/** Log that is kept around a promised point, because a consistent cut depends on the clocks of the brokers. In milliseconds. */
+/**
+ * Extra log that is kept around a promised time, because the brokers' clocks differ and partitions are restored together. In milliseconds.
+ */
 const MARGIN_MS = 60_000;
-/** Bases that follow within this time are one backup: each keeps its log up to the last of them. In milliseconds. */
+/** Bases of different partitions within this time form one backup: each keeps its log up to the last of them. In milliseconds. */
 const ROUND_MS = 3_600_000;
 /** Parts without a manifest may belong to a base that is still written, for so many milliseconds. */
 const UNFINISHED_MS_MAX = 86_400_000;
@@ -59,7 +64,7 @@ export async function applyRetention(place: PartitionPlace, { partitionCount, pa
     deletedBefore: Math.max(before?.deletedBefore ?? 0, firstPosition),
     notedFrom: before?.notedFrom ?? bases.at(-1)?.firstLogPosition,
   };
-  // They come first, so that a deletion that fails halfway leaves no hole that looks like a loss.
+  // The notes are written before any deletion, so that one that fails halfway leaves no hole that looks like a loss.
   await putRetentionNotes(place, notes);
   for (const [timeline, end] of Object.entries(notes.ended))
     if (totalMs - end.passedMs >= keepMs) await deleteFolder(place.store, timelineFolder(timeline));
@@ -101,7 +106,7 @@ async function deleteLog(place: PartitionPlace, old: readonly OldBase[], firstPo
   await place.store.delete([...keys, ...marks.map((mark) => keptMarkKey(place, mark))]);
 }
 
-/** Another timeline ages from the run that has first seen its end, however long ago that end was. */
+/** Records where each other timeline ends. Its age counts from when the retention first saw that end, however long ago the end was. */
 async function endsOfOthers(
   { store, timeline: own }: PartitionPlace,
   known: RetentionNotes['ended'],
@@ -112,7 +117,7 @@ async function endsOfOthers(
     let untilMs = 0;
     for (const place of await listPartitions(store, timeline)) untilMs = Math.max(untilMs, (await getMark(place))?.untilMs ?? 0);
     const end = known[timeline];
-    // A timeline without a mark may be about to begin.
+    // A timeline without a mark (the document that says how far its log reaches) may be about to begin.
     if (untilMs > 0) ended[timeline] = end?.untilMs === untilMs ? end : { untilMs, passedMs };
   }
   return ended;

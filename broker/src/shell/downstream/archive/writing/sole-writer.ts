@@ -1,4 +1,8 @@
-/** Checks that a leader is the only one who writes its partition, and that the other partitions are written to the same store. */
+/**
+ * Checks that a leader is the only writer of its partition in the archive, and that the other partitions are written to the same store.
+ * Another writer is a different cluster, or a clone: a broker that was started on a copy of this one's data. A clone shows itself by chunks
+ * (uploaded pieces of log) that differ from this leader's log.
+ */
 import { putDispute } from '../format/disputes.ts';
 import { type LogChunk, listChunks } from '../format/log-chunks.ts';
 import { ignoreDamage } from '../format/objects.ts';
@@ -9,7 +13,7 @@ import { type ArchivedReplica, type ArchiverParts, partitionCountOf } from './ar
 /** Time between two looks for foreign chunks, while the partition writes and while it is idle. In milliseconds. */
 const BUSY_MS = 10_000;
 const IDLE_MS = 60_000;
-/** Time after which the owner is read again, and between two looks for a partition that is missing. In milliseconds. */
+/** Time after which the archive's owner is read again, and between two checks for a partition that is missing. In milliseconds. */
 const SETTLE_MS = 5_000;
 /** Looks in a row that must miss a partition. A new one needs a moment for its first object. */
 const MISSES_MIN = 2;
@@ -19,7 +23,7 @@ export class SoleWriter {
   readonly #parts: ArchiverParts;
   readonly #replica: ArchivedReplica;
   readonly #place: PartitionPlace;
-  /** Chunks that begin earlier are of the own past. */
+  /** Chunks that begin before this position are known to match this leader's log. */
   #checkedPosition: number | undefined;
   #wasWriting = false;
   #isDisputed = false;
@@ -50,8 +54,8 @@ export class SoleWriter {
   }
 
   /**
-   * Call it before each write. Rejects if another cluster or a copy of this one has written. A copy passes the check at its start only
-   * while the original is idle, so the looks are at the beginning and at the end of each time of work.
+   * Call it before each write. Rejects if another cluster or a clone has written. A clone passes its own first check only while the
+   * original is idle, so chunks are checked whenever this leader changes between idle and writing, and periodically.
    */
   async look(end: ArchiveEnd | undefined): Promise<void> {
     const nowMs = this.#parts.platform.clock.monotonicMs();
@@ -63,7 +67,7 @@ export class SoleWriter {
     this.#wasWriting = isWriting;
   }
 
-  /** Rejects if a chunk is not of the own log. Those of a former leader are. */
+  /** Rejects if a chunk differs from this leader's log. Chunks of a former leader may overlap, but they match. */
   async checkChunks(end: ArchiveEnd): Promise<void> {
     const suspects = new Set<LogChunk>();
     let longest: LogChunk | undefined;
@@ -78,13 +82,16 @@ export class SoleWriter {
     [this.#checkedPosition, this.#checkedAtMs] = [end.chunkPosition, this.#parts.platform.clock.monotonicMs()];
   }
 
-  /** Leaves a note for restores if the archive was this leader's past, and no longer is. An old copy never had it, and writes nothing. */
+  /**
+   * Writes a warning for restores if the archive matched this leader's log earlier, and has diverged since. A broker on an old copy of the
+   * data never matched, so it writes nothing.
+   */
   async noteDispute(): Promise<void> {
     if (this.#checkedPosition === undefined || this.#hasNoted) return;
     try {
       const fork = await findFork(this.#place, this.#checkedPosition, this.#replica.committedLog);
       if (fork === undefined) return;
-      // The clock of a clone may be ahead.
+      // The clock of a clone may be ahead, so the time is capped at the present.
       await putDispute(this.#place, { ...fork, sharedMs: Math.min(fork.sharedMs, this.#parts.platform.clock.nowMs()) });
       this.#hasNoted = true;
     } catch {

@@ -1,4 +1,7 @@
-/** Looks in the store for what a leader has written. A write that succeeds does not show that the earlier ones are still there. */
+/**
+ * Checks that the archive's store still has what a leader has written, since a successful write does not show that earlier objects are
+ * still there. To restore a time, it needs a base (a full backup: parts and a manifest) and the chunks of log after that base.
+ */
 import type { Clock } from '../../../platform/clock.ts';
 import { type LogRun, runsOf } from '../catalogue.ts';
 import { type Base, completeBases, isComplete, manifestKey } from '../format/bases.ts';
@@ -8,7 +11,7 @@ import { getChecked, HEADER_BYTES, ignoreDamage } from '../format/objects.ts';
 import { checkOwner, type PartitionPlace, readOwner } from '../format/timelines.ts';
 import type { ArchiveEnd } from './archive-end.ts';
 
-/** Time between two looks for the manifest of the base, for its parts and the newest log, and for all its log. In milliseconds. */
+/** Time between two checks of the base's manifest, of its parts and the newest log, and of all its log. In milliseconds. */
 const MANIFEST_MS = 5_000;
 const NEW_LOG_MS = 60_000;
 const ALL_LOG_MS = 3_600_000;
@@ -17,7 +20,7 @@ const IDLE_FACTOR = 10;
 /** Keys sort by the first position of a chunk. So a listing begins this far before the wanted position, and then further back. */
 const LISTING_STEPS = [2 ** 12, 2 ** 20, Number.POSITIVE_INFINITY];
 
-/** What the store lacks. With the log, the base may be gone as well. */
+/** What the store has lost. `log` takes precedence: the base may be gone as well. */
 export type Loss = 'base' | 'log';
 
 /** Watches the base and the log that the newest restore point needs. It lasts as long as the replica leads in one term. */
@@ -25,7 +28,7 @@ export class StoreWatch {
   readonly #place: PartitionPlace;
   readonly #clock: Clock;
   readonly #onLoss: (loss: Loss) => void;
-  /** The log of this base was whole up to this chunk. */
+  /** The log after this base had no gap up to this chunk at the last check. */
   #checked: { readonly baseId: string; readonly chunkPosition: number } | undefined;
   #isLooking = false;
   /** By the monotonic clock: the last look for the manifest and for the newest log, and the next one for all log. */
@@ -98,7 +101,7 @@ function logStartOf({ firstLogPosition, lastLogPosition }: Base): number {
   return Math.min(firstLogPosition, lastLogPosition);
 }
 
-/** Resolves with undefined if a position from `first` to `last` is missing. */
+/** Finds the stretch of log without a gap that covers `first` to `last`. Resolves with undefined if a position is missing. */
 async function findRun(
   place: PartitionPlace,
   first: number,

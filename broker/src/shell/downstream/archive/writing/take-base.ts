@@ -1,4 +1,4 @@
-/** Copies the state and the history of a partition to the archive, while the partition goes on. */
+/** Takes a base: a full backup of the state and the history of a partition, which is copied to the archive while the partition goes on. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { RECORD_FORMAT } from '../../../../core/protocol/record-codec.ts';
 import { beginsLog, FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
@@ -23,14 +23,14 @@ export interface BaseOrder {
   readonly signal: AbortSignal;
 }
 
-/** Notes that the log is archived from its first record, so the empty state is a base. */
+/** Writes an empty base. If the log is archived from its first record, a restore can begin with the empty state. */
 export function putOrigin(order: BaseOrder, timeMs: number): Promise<Base> {
   const first = Math.max(FIRST_POSITION, order.replica.committedLog.log.firstPosition);
   const positions = { position: 0, firstLogPosition: first, lastLogPosition: first };
   return putBase(order.place, { ...factsOf(order), ...positions, causes: [], timeMs, reason: 'origin' }, {}, order.parts.compress);
 }
 
-/** `end`: of the archived log, which must have what the base needs before it. */
+/** `end` is the end of the archived log. Rejects if the base would need log from before the last gap (`end.runPosition`). */
 export async function takeBase(order: BaseOrder, reason: BaseFacts['reason'], end: ArchiveEnd): Promise<Base> {
   const { parts, replica, place, signal } = order;
   const history = await historyFrom(order, end.runPosition);

@@ -1,6 +1,8 @@
 /**
- * Records at a resume that the own timeline is the cluster. The others get the fence of a promotion, so their brokers stop, and
- * standbys and restores follow. A timeline that is still written is never replaced: the resumed cluster may be a rehearsal.
+ * Records in the archive that a restored cluster takes over, when an operator resumes it. A timeline is one unbroken history of a cluster,
+ * and each restore begins a new one. Every other timeline gets a fence, the same document as when a standby is promoted: its brokers stop,
+ * and standbys and restores follow the new timeline. A timeline that is still being written is never replaced, because the resumed cluster
+ * may be only a trial restore.
  */
 
 import { sleep } from '../../../platform/timers.ts';
@@ -13,7 +15,7 @@ import { IDLE_MARK_MS } from '../pace.ts';
 import { successorsOf, unreplacedTimelines } from '../succession.ts';
 import type { ArchiverParts } from './archiver-parts.ts';
 
-/** A cluster that runs writes a chunk or a mark within this time, unless it is idle and spares a metered store. In milliseconds. */
+/** A running cluster writes to the archive within this time, unless it is idle and the store charges for requests. In milliseconds. */
 const SILENCE_MS = 3_000;
 /** Time between two looks at the other timelines, in milliseconds. */
 const POLL_MS = 1_000;
@@ -72,17 +74,17 @@ export class Takeover {
     const fence = { state: 'promoted', attempt: 1, isPlanned: false, successor: own, cutPositions: [] } as const;
     const last = await getPromotion(store, timeline).catch((error: unknown) => {
       if (!(error instanceof DamagedObject)) throw error;
-      // The attempt is unknown, so only the claim of the cut decides between rivals.
+      // The number of the last attempt is unknown, so rivals are decided by the timeline's final write-once document alone.
       return decideCut(store, timeline, fence);
     });
-    // An attempt that is under way must not be won by its standby, too.
+    // Reuse the number of a promotion that is under way, so that this cluster competes with its standby and only one can win.
     const attempt = (last?.attempt ?? 0) + (last?.state === 'requested' ? 0 : 1);
     const wish = { ...fence, attempt };
     if (last?.state !== 'promoted') return decidePromotion(store, timeline, wish);
     const successors = await successorsOf(store, timeline);
     if (successors.includes(own)) return wish;
     if (!successors.includes(timeline)) return last;
-    // Timelines that have replaced each other have no successor that could run.
+    // The successors form a cycle, in which no timeline could run. Overwrite the fence to break it.
     await putPromotion(store, timeline, wish);
     return wish;
   }
@@ -91,7 +93,7 @@ export class Takeover {
     const { store, platform } = this.#parts;
     const ends = new Map<string, string>();
     for (const open of await unreplacedTimelines(store, own)) {
-      // A standby may have been lost between its fence and its first object.
+      // Follow the chain to its end: a standby may have died after writing its fence, before its timeline had any object.
       const timeline = (await successorsOf(store, open)).at(-1) ?? open;
       if (timeline !== own) ends.set(timeline, await this.#endOf(timeline));
     }
@@ -100,7 +102,7 @@ export class Takeover {
     return (this.#last = { ends, atMs: platform.clock.monotonicMs() });
   }
 
-  /** A text that changes with every chunk and mark. */
+  /** A fingerprint of a timeline's end, which changes whenever its brokers upload log or report progress. */
   async #endOf(timeline: string): Promise<string> {
     const ends = (await listPartitions(this.#parts.store, timeline)).map(async (place) => {
       const mark = await getMark(place);

@@ -1,4 +1,7 @@
-/** Turns an address into the ways to connect, as the driver wants them. See "SSL Support" in the manual of PostgreSQL. */
+/**
+ * Turns a PostgreSQL address into the connection attempts to make, and into the driver's settings for each. See "SSL Support" in the manual
+ * of PostgreSQL.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -9,13 +12,13 @@ import { isRemote, type PostgresAddress, type PostgresHost, type Settings } from
 /** Longest wait for a connection if `connect_timeout` says nothing else, in milliseconds. */
 const CONNECT_MS_DEFAULT = 10_000;
 
-/** One server, with or without TLS. */
+/** One connection attempt: a server, with or without TLS. */
 export interface Way {
   readonly host: PostgresHost;
   readonly hasTls: boolean;
 }
 
-/** Returns them in the order in which they are tried. */
+/** Returns the attempts in the order in which they are tried. */
 export function waysOf({ hosts, settings }: PostgresAddress): readonly Way[] {
   return hosts.flatMap((host) => {
     // A Unix socket has no TLS.
@@ -44,7 +47,10 @@ export function clientSettingsOf({ host, hasTls }: Way, settings: Settings): Pos
   };
 }
 
-/** Unlike in libpq, another machine must prove its name. On this one, whoever names a certificate wants no fall back to plain text. */
+/**
+ * The `sslmode` to use. Unlike in libpq, the default for a remote host is `verify-full`. For a local host it is `prefer`, or `require` if
+ * the address names a certificate, since that user wants no fallback to plain text.
+ */
 function modeOf(host: PostgresHost, { sslmode, sslrootcert, sslcert }: Settings): string {
   if (sslmode !== undefined) return sslmode;
   return isRemote(host) || sslrootcert === 'system' ? 'verify-full' : (sslrootcert ?? sslcert) === undefined ? 'prefer' : 'require';
@@ -54,7 +60,7 @@ function tlsOf(host: PostgresHost, settings: Settings): ConnectionOptions {
   const mode = modeOf(host, settings);
   const ca = settings.sslrootcert === 'system' ? undefined : fileOf(settings.sslrootcert, 'root.crt');
   const isVerified = mode.startsWith('verify') || settings.sslrootcert === 'system' || (ca !== undefined && mode !== 'no-verify');
-  // A public authority vouches for anybody, so without an own one the name must be right.
+  // A public authority issues certificates to anybody, so without a private authority the host name must be verified.
   const isNameVerified = mode === 'verify-full' || ca === undefined;
   return {
     ca,

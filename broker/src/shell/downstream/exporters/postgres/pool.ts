@@ -1,4 +1,7 @@
-/** Connections to the first server of an address that answers, and that is of the wanted kind. */
+/**
+ * A pool of connections to a PostgreSQL address that may name several hosts. It uses the first server that answers and is of the kind that
+ * `target_session_attrs` asks for, such as the primary. A "way" is one host, with or without TLS.
+ */
 import Postgres from 'pg';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type PostgresAddress, readPostgresAddress } from './address.ts';
@@ -38,7 +41,7 @@ export interface PoolOptions {
 /** One transaction's use of a connection. */
 export interface Session {
   readonly client: Postgres.PoolClient;
-  /** Begins the transaction with these statements. The watch needs its answer, so send it first. */
+  /** Begins the transaction with these statements. Call it first: its answer names the server process that the watch for silence checks. */
   readonly begin: (statements: string) => Promise<unknown>;
 }
 
@@ -47,7 +50,7 @@ export class PostgresPool {
   readonly #options: PoolOptions;
   readonly #ways: readonly Way[];
   readonly #pools = new Map<Way, Postgres.Pool>();
-  /** Of each connection that was found to be of the wanted kind. */
+  /** The host and TLS mode of each connection whose server was found to be of the wanted kind. */
   readonly #waysOfClients = new WeakMap<Postgres.PoolClient, Way>();
   #lastWay: Way | undefined;
 
@@ -58,7 +61,7 @@ export class PostgresPool {
     this.#address = address;
     this.#options = options;
     this.#ways = waysOf(address);
-    // The driver reads the name only from there. A thread has an environment of its own, and one database.
+    // The driver reads the password file's name only from the environment. That is safe: each thread has its own, and one database.
     if (address.settings.passfile !== undefined) process.env['PGPASSFILE'] = address.settings.passfile;
   }
 
@@ -85,8 +88,8 @@ export class PostgresPool {
   }
 
   /**
-   * Runs a transaction on a connection that is broken when it falls silent. After an error the connection is closed:
-   * it may be in the middle of the transaction.
+   * Runs a transaction, and destroys the connection if it falls silent. After an error the connection is closed, because it may be in the
+   * middle of the transaction.
    */
   async use<T>(run: (session: Session) => Promise<T>): Promise<T> {
     const client = await this.connect();
@@ -138,7 +141,7 @@ export class PostgresPool {
 
   #poolOf(way: Way): Postgres.Pool {
     const known = this.#pools.get(way);
-    // One without connections is made anew, with the certificates that the files have by then.
+    // A pool without connections is made anew, so that it uses renewed certificate files.
     if (known !== undefined && (known.totalCount > 0 || known.ending)) return known;
     const pool = new Postgres.Pool({
       ...clientSettingsOf(way, this.#address.settings),

@@ -1,6 +1,6 @@
 /**
- * Notices a connection that has fallen silent, as after a failover behind a proxy. A long statement is silent, too, so
- * a second connection asks the server whether it still works on it.
+ * Notices a PostgreSQL connection that has fallen silent, as after a failover behind a proxy, and destroys it. A long statement is silent,
+ * too, so a second connection asks the server whether it still works on the statement.
  */
 import type { Socket } from 'node:net';
 import Postgres from 'pg';
@@ -14,7 +14,10 @@ const SIGN_MS_MAX = 5_000;
 
 type Finding = 'working' | 'transferring' | 'idle' | 'unreachable';
 
-/** Looks in a row without a byte after which the connection is broken. One `idle` may be an answer on its way. */
+/**
+ * By what the server reports: after so many polls in a row without a byte, the connection counts as broken. A single `idle` may mean that
+ * the answer is on its way.
+ */
 const POLLS_MAX: Readonly<Record<Finding, number>> = { working: Number.POSITIVE_INFINITY, transferring: 6, idle: 2, unreachable: 1 };
 
 export interface SilenceWatch {
@@ -67,7 +70,7 @@ async function askServer(settings: () => Postgres.ClientConfig, pid: number | un
     if (found === undefined || found.state?.startsWith('idle') === true) return 'idle';
     return found.waits === 'Client' ? 'transferring' : 'working';
   } catch (error) {
-    // A server that refuses a further connection is there. Then the limit of the statement counts.
+    // A server that refuses a further connection is alive. Then only the statement's own time limit applies.
     return error instanceof Postgres.DatabaseError ? 'working' : 'unreachable';
   } finally {
     void client?.end().catch(() => undefined);

@@ -59,10 +59,9 @@ export function createExporter({ folder: own, options }: ExporterContext): Expor
 }
 
 /**
- * The files of one partition. Their names have the position of the first record.
- *
- * A former leader may still write a batch when the next one has begun. So lines go to the place behind the last own line,
- * not to the end of the file: both then write the same bytes to the same place.
+ * The files of one partition. Each name has the position of its first record. A former leader may still write a batch when the new leader
+ * has begun. So lines are written at the offset after this writer's last line, and not appended: both leaders then write the same bytes at
+ * the same offset.
  */
 class LineFiles {
   readonly #prefix: string;
@@ -100,7 +99,7 @@ class LineFiles {
     if (this.#file !== undefined && (this.#end >= this.#size || isDeleted(this.#file))) this.#closeFile();
     this.#file ??= this.#create(first.position);
     const written = writeLines(this.#file, recordsBehind(this.#lastPosition, batch), this.#end);
-    // After an error, the same records come again.
+    // Updated only after a successful write, because the same records come again after an error.
     this.#end = written.end;
     this.#lastPosition = written.lastPosition;
   }
@@ -127,7 +126,7 @@ class LineFiles {
     this.close();
   }
 
-  /** Somebody may have deleted the folder with all files that were read. */
+  /** Creates the next file. The folder is created again, because a consumer may have deleted it along with the files that it has read. */
   #create(position: number): number {
     mkdirSync(this.#folder, { recursive: true, mode: FOLDER_MODE });
     this.#end = 0;
@@ -148,8 +147,8 @@ function isDeleted(file: number): boolean {
 }
 
 /**
- * Writes records at a place, or at the end of a shorter file. Returns where they end, and the position of the last one. If
- * that is not possible, for example because the disk is full, the file does not grow.
+ * Writes records at the offset `place`, or at the end of a shorter file. Returns where they end, and the position of the last one. If the
+ * write fails, for example because the disk is full, the file is cut back to its former size.
  */
 function writeLines(
   file: number,

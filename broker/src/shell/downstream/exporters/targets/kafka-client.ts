@@ -1,4 +1,4 @@
-/** The requests that the exporter sends to Kafka, each with a time limit. Only this file uses the package. */
+/** The requests that the Kafka exporter sends, each with a time limit. Only this file uses the client library ("the package" below). */
 import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Base, BaseOptions, ConnectionPool } from '@platformatic/kafka';
@@ -107,7 +107,7 @@ export class KafkaConnections implements KafkaClient {
       await this.#limited(producer, producer.send({ messages, compression, acks: ALL_REPLICAS }));
     } catch (error) {
       producer.clearMetadata();
-      // Nothing was sent with its id yet, so a new one costs nothing, and gets the present certificate.
+      // If the producer has no id yet, it has sent nothing. Replacing it is then safe, and picks up a renewed certificate.
       if (producer.producerId === undefined) this.replaceProducer();
       if (!idempotent || !(isKafkaError(error, 'CLUSTER_AUTHORIZATION_FAILED') || String(error).includes('InitProducerId.'))) throw error;
       this.#isIdempotent = false;
@@ -149,7 +149,7 @@ export class KafkaConnections implements KafkaClient {
     throw refusal;
   }
 
-  /** After its own time limit, the package would use a silent connection again. */
+  /** Limits the wait for an answer, and disconnects after a time-out. The package's own time limit would reuse the silent connection. */
   async #limited<T>(client: Client, answer: Promise<T>): Promise<T> {
     let cancel = (): void => undefined;
     const late = new Promise<never>((_resolve, reject) => {
@@ -167,8 +167,8 @@ export class KafkaConnections implements KafkaClient {
   }
 
   /**
-   * The package tries the next address only if it cannot connect, and a frozen server accepts connections. The addresses are
-   * changed in place, because a producer must stay: by its id Kafka knows a repeated batch.
+   * Moves the next address to the front. The package tries another address only if it cannot connect, and a frozen server accepts
+   * connections. The addresses are changed in place, because the producer must be kept: Kafka recognizes a repeated batch by its id.
    */
   #rotateAddresses(): void {
     const before = this.#addresses.map((address) => ({ ...address }));
@@ -183,7 +183,7 @@ export class KafkaConnections implements KafkaClient {
       bootstrapBrokers: [...this.#addresses],
       connectTimeout: CONNECT_MS_MAX,
       timeout: REPLICAS_MS_MAX,
-      // The broker repeats, and shows the reason meanwhile. The package would replace the number 0 by "for ever".
+      // Our broker retries the export itself, and shows the reason meanwhile. The package would read the number 0 as "for ever".
       retries: false,
       autocreateTopics: false,
       ...(tls && { tls: withServerName(tls) }),
@@ -192,7 +192,7 @@ export class KafkaConnections implements KafkaClient {
   }
 }
 
-/** The host of the connection that the package is opening. It tells that just before it reads the options of TLS. */
+/** The host that the package is connecting to. It publishes that on a diagnostics channel just before it reads the TLS options. */
 let connectingHost = '';
 connectionsConnectsChannel.start.subscribe((event) => (connectingHost = (event as { readonly host: string }).host));
 

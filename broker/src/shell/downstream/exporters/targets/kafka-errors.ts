@@ -10,7 +10,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   NOT_ENOUGH_REPLICAS: 'start the brokers of Kafka that are down',
 };
 
-/** Whether one of these errors of the protocol is among the causes. The package wraps them several times. */
+/** Whether one of these protocol errors is among the causes. The Kafka client library wraps them several times. */
 export function isKafkaError(error: unknown, ...names: readonly string[]): boolean {
   return causesOf(error).some((cause) => 'apiId' in cause && names.includes(String(cause.apiId)));
 }

@@ -1,8 +1,7 @@
 /**
- * What a topic of Kafka has of one partition of the broker, and what it still needs.
- *
- * Kafka 4.4 refuses a request of more than 1 MB as a whole, however small its messages are. Simulated clusters are
- * not so strict: that of librdkafka 2.16 takes 3 MB.
+ * Sends the records of one partition of the broker to a Kafka topic, and avoids duplicates by looking up the last record at the topic's end
+ * after a start or a failed request. It splits batches, because Kafka 4.4 refuses a request of more than 1 MB, however small its messages
+ * are. Mock clusters are less strict: that of librdkafka 2.16 takes 3 MB.
  */
 import { knownRecordIn, lastRecordOf } from '../exported-records.ts';
 import type { BrokerBatch, ExportedRecord, ExporterLog, KnownRecord } from '../exporter.ts';
@@ -19,7 +18,7 @@ const OWN_KEY = /^\{"partitionId":(\d+),"position":(\d+)\}$/;
 /** Kafka has forgotten the producer, or counts its messages differently. */
 const OF_THE_PRODUCER = ['OUT_OF_ORDER_SEQUENCE_NUMBER', 'DUPLICATE_SEQUENCE_NUMBER', 'UNKNOWN_PRODUCER_ID', 'INVALID_PRODUCER_EPOCH'];
 
-/** Anybody may have written it. */
+/** A message that was read from the topic. Another program may have written it. */
 export interface StoredMessage {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
@@ -126,7 +125,7 @@ export class KafkaTopic {
     return last;
   }
 
-  /** Sends as many of the records as one request may have, and returns their number; 0 if the topic takes less at once. */
+  /** Sends as many of the records as fit one request, and returns their number. 0: the topic refused the size, which was halved. */
   async #sendFirst(batch: BrokerBatch, records: readonly ExportedRecord[]): Promise<number> {
     const { client, partitionId } = this.#parts;
     const messages: { readonly key: string; readonly value: string }[] = [];
@@ -140,7 +139,7 @@ export class KafkaTopic {
     }
     const first = records[0] as ExportedRecord;
     const request = `${first.id} ${messages.length}`;
-    // Kafka would take other messages for a repetition, too, and drop them.
+    // After a failed request, Kafka would drop different messages with the same sequence number as duplicates. A new producer avoids that.
     if (this.#unanswered !== undefined && this.#unanswered !== request) client.replaceProducer();
     // The limit counts what is sent, so a message that is too large by itself may fit when it is compressed.
     const isOversized = bytes > this.#requestBytesMax;

@@ -41,7 +41,7 @@ export class BulkWriter {
   async store(documents: readonly Document[], batch: BrokerBatch): Promise<void> {
     const others: Document[] = [];
     for (const { document, reason } of await this.#storeAll(documents)) {
-      // The broker takes variables with a name twice, and these servers do not.
+      // The broker accepts JSON objects with a duplicate member name, but these servers do not. Retry without the duplicates.
       const source = /duplicate field/i.test(reason) ? withoutRepeatedNames(document.source) : document.source;
       if (source === document.source) batch.deadLetter(document.record, reason);
       else others.push({ ...document, source });

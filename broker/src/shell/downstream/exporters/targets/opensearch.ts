@@ -22,7 +22,7 @@ const SETTINGS_DEFAULT = { auto_expand_replicas: '0-1' };
 const COUNTER_BITS = 51n;
 /** Longer texts are stored, but cannot be searched. */
 const KEYWORD_CHARACTERS_MAX = 8_191;
-/** Zeebe's templates have 20. Those of its older versions are for our indexes, too, and these ones are stronger. */
+/** The priority of our index templates. Zeebe's have 20, and those of its older versions match our indexes too, so ours must win. */
 const PRIORITY = 30;
 /** Texts that are found by their words, as with Zeebe. All others are found as a whole. */
 const TEXTS = [
@@ -68,7 +68,7 @@ export function createExporter(context: ExporterContext): Exporter {
         }
         await writer.store(documents, batch);
       } catch (error) {
-        // When the server answers again, it may be an empty one.
+        // The server may have been replaced by an empty one, so put the templates again.
         prepared.clear();
         throw error;
       }
@@ -101,7 +101,7 @@ function retentionOf(
     if (newest === undefined || nowMs === undefined || clock.monotonicMs() < nextPollMs) return;
     nextPollMs = clock.monotonicMs() + RETENTION_POLL_MS;
     try {
-      // The log and the clock must agree that an index is old.
+      // Take the earlier of the clock and the newest record's time, so that one wrong time cannot delete indexes.
       if (await deleteOldIndexes(server, prefix, Math.min(nowMs, newest.timestampMs) - keepMs)) nextPollMs = clock.monotonicMs();
     } catch (error) {
       context.log.warn(`old indexes cannot be deleted, and are tried again in an hour: ${errorText(error)}`);
@@ -146,7 +146,7 @@ function templateOf(family: string, alias: string, settings: object): object {
       settings,
       aliases: { [alias]: {} },
       mappings: {
-        // A text that looks like a date would refuse the next one that does not.
+        // Otherwise a string that looks like a date would make its field a date, and later documents with other strings would be refused.
         date_detection: false,
         dynamic_templates: [...texts, ...open, { others }],
         properties: {

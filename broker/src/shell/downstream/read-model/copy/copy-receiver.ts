@@ -2,6 +2,9 @@
  * Gets the history of a partition from another broker when the log of this one no longer has it: the
  * replica is new, was away for long, or its read model was deleted. The copy is exact, so it says the same
  * about each instance, and the log goes on behind its position.
+ *
+ * The history is the SQLite database that answers queries. Without a copy, it is rebuilt from the current state, which lacks the instances
+ * that have ended.
  */
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
@@ -17,13 +20,13 @@ import { nextDatabasePath, unfinishedCopyPath } from './database-files.ts';
 /** Time between two looks for a broker that has the history, in milliseconds. */
 const POLL_MS = 1_000;
 /**
- * Number of looks that find no broker which has the history, or may have it. Then the state must do, and
- * what ended before is lost here, so this is long enough for the restart of another broker.
+ * Polls after which the search for a broker with the history is given up. The history is then rebuilt from the state, and loses the ended
+ * instances. So this is long enough for another broker to restart.
  */
 const POLLS_MAX = 600;
 /** Copies that are begun. Each can fail because its sender does, or because it took longer than the log is kept. */
 const COPIES_MAX = 3;
-/** Least time for a slice, in milliseconds. It limits a copy to 32 MiB each second, so that clients notice nothing. */
+/** Least time for one slice of pages, in milliseconds. It limits a copy to 32 MiB each second, so that clients notice nothing. */
 const SLICE_MS_MIN = 32;
 /** The sender gives other copies. It is asked again as long as it answers. */
 const BUSY: Problem = { problem: 'the other broker gives other copies' };
@@ -39,7 +42,7 @@ export interface OtherReplicas {
   brokers(partitionId: number): Promise<readonly string[] | undefined>;
   /** Says what a broker can give. */
   look(broker: string, partitionId: number): Promise<GivenHistory | Problem>;
-  /** See `CopyRequest`. */
+  /** Asks for the database pages from `page` on. Page 0 begins a copy and returns its header, and `END_OF_COPY` ends it. */
   ask(broker: string, partitionId: number, page: number): Promise<Uint8Array | RequestProblem>;
 }
 
@@ -77,7 +80,7 @@ export class CopyReceiver {
     for (let looks = 1; looks <= POLLS_MAX && tried.length < COPIES_MAX && !signal.aborted; looks++) {
       const givers = await this.#look(receiving);
       if (givers?.length === 0) return false;
-      // The history must reach the log.
+      // A copy is useful only if this broker's log continues it without a gap.
       const useful = givers?.filter(({ position }) => position + 1 >= receiving.source.firstPosition) ?? [];
       const broker = useful.find(({ id }) => !tried.includes(id)) ?? useful[0];
       if (broker !== undefined) {
@@ -134,7 +137,7 @@ export class CopyReceiver {
       const problem = await this.#write(file, header, ask, signal);
       if (problem !== undefined) return problem;
       await file.sync();
-      // The other broker may be ahead of this one.
+      // The other broker may be ahead of this one, so wait until this replica has committed the copy's position.
       const next = source.open(header.position);
       await next.more(signal);
       next.close();

@@ -1,4 +1,4 @@
-/** Gives the history of partitions to brokers that lack it. */
+/** Serves copies of a partition's history (its SQLite database) to brokers that lack it. A child process reads each copy page by page. */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { threadFile } from '../../../platform/thread-file.ts';
@@ -75,7 +75,7 @@ export class CopySender {
   }
 
   #end(name: string): void {
-    // It only reads, and SQLite's locks end with it.
+    // Killing is safe: the process only reads, and its SQLite locks end with it.
     this.#copies.get(name)?.reader.kill('SIGKILL');
     this.#forget(name);
   }

@@ -1,4 +1,7 @@
-/** What follows when a query finds damage. The file stays until a copy is complete, because most of it can still be read. */
+/**
+ * Handles damage that a query finds in a partition's history (its SQLite file): logs it, and fetches a copy from another replica if there
+ * is one. The damaged file stays in use until the copy is complete, because most of it can still be read.
+ */
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { QueryProblem } from '../queries.ts';

@@ -20,8 +20,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
 };
 
 /**
- * `partition`: the number in the upper bits of keys. Rejects if the file cannot be used at present; the broker tries
- * again. After a file was set aside, the broker sends a copy, the records or the state.
+ * `partition`: the number in the upper bits of keys. Rejects if the file cannot be used at present; the broker tries again. A damaged file
+ * is moved aside, and the broker refills the new one from another replica's copy, from the log or from the state.
  */
 export async function openHistoryFile(place: HistoryPlace, partition: number): Promise<ReadModelWriter> {
   const writer = (await openOrSetAside(place, partition)) ?? (await openOrSetAside(place, partition));

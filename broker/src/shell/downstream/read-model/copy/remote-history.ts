@@ -1,4 +1,4 @@
-/** The history of a partition on its way from one broker to another. */
+/** The requests between brokers by which a replica finds and copies another replica's history (its SQLite database), page by page. */
 
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
@@ -74,7 +74,7 @@ export class RemoteHistory implements OtherReplicas {
   }
 }
 
-/** Whether another broker has all that this one has, or no other broker keeps a history. */
+/** Whether this broker's history can be given up: another broker has all of it, or no other broker keeps a history at all. */
 export function isCopied(own: ReportedHistory | Problem, others: readonly (ReportedHistory | Problem)[]): boolean {
   // The read model is starting.
   if (isProblem(own)) return false;

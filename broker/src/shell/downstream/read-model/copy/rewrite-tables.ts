@@ -1,4 +1,6 @@
 /**
+ * An erasure removes a person's data from the history, and the deleted bytes must leave the disk too.
+ *
  * Gives the tables of a partition in PostgreSQL new files after an erasure. `VACUUM FULL` would copy the deleted rows as long as any
  * transaction of the server is older than their deletion. TRUNCATE replaces the files of a table, its indexes and its TOAST in any case.
  */
@@ -43,7 +45,7 @@ function* rewrite(table: string): Statements<void> {
   yield change('DROP TABLE rewritten');
 }
 
-/** The statistics have samples of the values. */
+/** Renews the planner's statistics, which hold samples of values and so may hold erased ones. */
 function* analyze(table: string): Statements<void> {
   yield change(`SET LOCAL lock_timeout TO ${LOCK_MS_MAX}`);
   yield change(`ANALYZE ${table}`);

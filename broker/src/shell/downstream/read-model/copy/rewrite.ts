@@ -1,4 +1,6 @@
 /**
+ * An erasure removes a person's data from the history (the database that answers queries), and the bytes must leave the disk too.
+ *
  * Writes the history of a partition into a new file after an erasure. SQLite leaves deleted bytes in free pages, in the unused parts
  * of other pages and in the write-ahead log. `secure_delete` would cost every write, and would not reach what was deleted before.
  */
@@ -17,7 +19,7 @@ import {
 } from './database-files.ts';
 import type { HistoryPlace } from './history-file.ts';
 
-/** Free space that a new file leaves to the partitions, in bytes. A smaller file leaves its own size. */
+/** Disk space that must stay free beside the new file, in bytes. For a smaller file, as much as its own size. */
 const SPARE_BYTES = 256 * 1024 ** 2;
 /** The header of a file says here that it has a write-ahead log (https://sqlite.org/fileformat.html, 1.3.3). */
 const WAL_VERSIONS = { at: 18, bytes: Uint8Array.of(2, 2) };
@@ -68,7 +70,7 @@ function copyOf(database: SqlDatabase, folder: string, partitionId: number): Sql
     // The copy can shrink, also if its original cannot.
     database.exec('PRAGMA auto_vacuum = INCREMENTAL');
     database.exec(`VACUUM INTO '${unfinished.replaceAll("'", "''")}'`);
-    // Otherwise the writer and a reader would both switch the mode when they open it, and one of them would fail.
+    // Mark the file as using a write-ahead log now. Otherwise the writer and a reader would both switch the mode, and one would fail.
     syncFile(unfinished, WAL_VERSIONS);
     renameSync(unfinished, next);
     syncFile(folder);

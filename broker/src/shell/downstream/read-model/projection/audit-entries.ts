@@ -1,4 +1,4 @@
-/** Projects the commands of people: who did what, and whether the broker refused it. */
+/** Writes the history's audit entries: which person gave which command, and whether the broker rejected it. */
 import { reasonOfRecord } from '../../../../core/protocol/legacy-texts.ts';
 import type { AnyRecord, RecordOf } from '../../../../core/protocol/record.ts';
 import { keyOrNull, type Tables } from './tables.ts';
@@ -18,14 +18,14 @@ function isQuery({ valueType, intent }: AnyRecord): boolean {
 
 const QUERIES: ReadonlySet<AnyRecord['valueType']> = new Set(['SCHEDULE_LIST', 'JOB_LIMIT_USE', 'KEY_LOOKUP', 'INSTANCE_WATCH']);
 
-/** Whether the gateway sends the command again, so that the person never learns of this rejection. */
+/** Whether the gateway retries the command after this rejection, so that the person never sees it. It then gets no audit entry. */
 function isRepeated(rejection: AnyRecord): boolean {
   const name = reasonOfRecord(rejection)?.name;
   const isOfJob =
     rejection.valueType === 'SCHEDULE'
       ? rejection.value.settings.jobType !== ''
       : rejection.intent === 'ENQUEUE' || rejection.intent === 'SEND';
-  // The first job of a type has its process deployed.
+  // The first three reroute the command. The last deploys the generated process of a new job type, and then repeats the command.
   return name === 'WRONG_PARTITION' || name === 'NOT_HELD' || name === 'HELD_ELSEWHERE' || (name === 'DEFINITION_NOT_FOUND' && isOfJob);
 }
 
@@ -36,7 +36,7 @@ export function projectAuditEntry(tables: Tables, record: AnyRecord): void {
     return isRepeated(record)
       ? tables.auditEntries.delete(sourcePosition)
       : tables.auditEntries.change(sourcePosition, { refusal: rejectionReason });
-  // Only the tenants of the command are known.
+  // A command without an actor only names the tenants that it may use, so there is no person to record.
   if (actor === undefined || isQuery(record)) return;
   tables.addAuditEntry(position, {
     key: position,

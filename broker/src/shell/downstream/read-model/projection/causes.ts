@@ -4,7 +4,7 @@ import { HAS_CAUSES, remember } from '../meta.ts';
 import { change, type Statement } from '../statements.ts';
 import type { Tables } from './tables.ts';
 
-/** The trace is noted with the number of its failure, so a later failure without one need not delete it. */
+/** The trace is stored with the job's failure count, and shown only while that matches. So a later failure need not delete it. */
 export function noteStackTrace(tables: Tables, { key, value }: RecordOf<'JOB'>): void {
   if (value.stackTrace === '') return;
   note(tables, change('UPDATE job SET stack_trace = ?2, traced_failure = failures WHERE key = ?1', [key, value.stackTrace]));

@@ -1,4 +1,7 @@
-/** The rows of `run-documents.ts` in one transaction. */
+/**
+ * Collects and writes one transaction's rows of the table `run_document`. A document is the whole input or result of a run (an enqueued
+ * job), stored as one row of JSON, which is cheaper than a row for each variable. Queries take documents apart in SQL.
+ */
 import { countedMembers } from '../../../../core/protocol/document.ts';
 import { type Columns, type Dialect, isAmong } from '../dialect.ts';
 import { plainForm } from '../json-value.ts';
@@ -7,19 +10,19 @@ import { change, query, type SqlRow, type Statement, type Statements } from '../
 
 const COLUMNS: Columns = { own: ['key', 'instance', 'checksum', 'plains', 'document'], common: [] };
 
-/** Fewer would not fill the long statements. */
+/** New rows are written early once there are so many. Fewer would not fill the multi-row statements. */
 const WAITING_ROWS_MAX = 256;
 /** A query may read an input once for each of its members. Limit of their number times its UTF-16 units. */
 const READ_LENGTH_MAX = 32 * 1024 * 1024;
 /** SQLite reads no JSON that is nested 1,000 times. */
 const DEPTH_MAX = 900;
-/** A member whose number may have another plain form. */
+/** Matches a member whose number may not be in canonical form, such as -0, 1e3 or 1.50. Filters then need its canonical ("plain") form. */
 const ODD_NUMBER = /":(?:-0[,}]|-?\d[\d.]*[eE]|-?\d+\.\d*0[,}]|[-\d][\d.]{99})/;
-/** With so many UTF-16 units for each member, to split an input costs no more than to search it for such a number. */
+/** If members are this long on average, in UTF-16 units, splitting the input is no more costly than searching it for such a number. */
 const SPLIT_LENGTH_MIN = 1_024;
 
 export class DocumentRows {
-  /** See `hasDocuments`. */
+  /** Whether the database stores documents. Only SQLite does, from the schema upgrade that adds their table. */
   areKept = false;
   #created: SqlRow[] = [];
   #opened = new Set<number>();
@@ -33,7 +36,7 @@ export class DocumentRows {
     if (!this.areKept || count * input.length > READ_LENGTH_MAX || isDeep(input)) return false;
     const isSplit = input.length >= count * SPLIT_LENGTH_MIN || input.includes('\\') || ODD_NUMBER.test(input);
     const members = isSplit ? countedMembers(input, count) : [];
-    // A path of SQLite cannot have every escape.
+    // SQLite's JSON paths cannot express every escape in a member's name.
     if (members.some(({ name }) => JSON.stringify(name) !== `"${name}"`)) return false;
     const plains = members.map(({ value }) => plainForm(value));
     if (count > 0) this.#add(instance + 1, instance, input, plains);
@@ -46,7 +49,7 @@ export class DocumentRows {
     return this.areKept;
   }
 
-  /** The next write turns the input of an instance into ordinary variables, if it is a document. */
+  /** Marks an instance's input to be turned into ordinary variables at the next write, so that they can change. */
   open(instance: number): void {
     if (this.areKept) this.#opened.add(instance);
   }

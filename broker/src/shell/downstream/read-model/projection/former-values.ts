@@ -1,6 +1,7 @@
 /**
- * Remembers fingerprints of the ids that a variable loses when it is overwritten, so that an erasure finds its instance. The values
- * themselves leave the history, as whoever overwrites them expects.
+ * An erasure of personal data finds instances by the ids (numbers and strings) in their variables. When a variable is overwritten, its old
+ * value leaves the history, as the writer expects. So that the erasure still finds the instance, this keeps fingerprints (hashes) of the
+ * ids that the variable has lost.
  */
 import { type Dialect, isAmong, type RowChange } from '../dialect.ts';
 import { fingerprintOf, idsIn, type JsonId, PATH_DIGITS } from '../json-ids.ts';
@@ -37,9 +38,9 @@ export function withLostIds(kept: readonly string[], before: string, after: stri
   return joined(kept, [...idsIn(before)].filter((id) => !left.has(nameOf(id))).map(fingerprintOf));
 }
 
-/** Those of one transaction. */
+/** The lost ids of one transaction. */
 export class FormerValues {
-  /** The first new value of each variable that the database has. */
+  /** For each overwritten variable that is already in the database: its first new value in this transaction. */
   readonly #firstValues = new Map<number, string>();
   readonly #lost = new Map<number, readonly string[]>();
 
@@ -55,7 +56,7 @@ export class FormerValues {
     return this.#lost.has(key);
   }
 
-  /** Call it while the database has the former values. */
+  /** Reads the stored values and compares them. Call it before the transaction overwrites them. */
   *read(dialect: Dialect): Statements<void> {
     if (this.#firstValues.size === 0) return;
     const text = `SELECT key, former, CASE WHEN substr(x.value, 1, 1) = '[' THEN '[]' ELSE ${STORED_VALUE} END AS stored_value

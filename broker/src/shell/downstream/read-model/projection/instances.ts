@@ -1,4 +1,4 @@
-/** Projects process instances, their elements, variables and incidents. */
+/** Writes the events of process instances, their elements, variables and incidents into the tables of the history (read model). */
 
 import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/state/appliers/job.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
@@ -16,7 +16,7 @@ import { jsonOrNull, keyOrNull, type Tables, textOrNull } from './tables.ts';
 
 type Record = RecordOf<'PROCESS_INSTANCE'>;
 
-/** Places in `INSTANCE_STATES`. */
+/** Indexes in `INSTANCE_STATES`. */
 const ACTIVE = 0;
 const COMPLETED = 1;
 const TERMINATED = 2;
@@ -45,7 +45,7 @@ export const processInstances: Projection<'PROCESS_INSTANCE'> = {
   },
 };
 
-/** Also projects the active elements of a snapshot. */
+/** Creates the row of an element instance or a process instance. It is also used for the active elements of a snapshot of the state. */
 export function began(tables: Tables, { key, value, timestampMs }: Record): void {
   const { processDefinitionKey: definition, processInstanceKey: instance, elementId: element } = value;
   if (value.flowScopeKey < 0) return instanceBegan(tables, { key, value, timestampMs });
@@ -105,7 +105,7 @@ function ended(tables: Tables, { key, value, timestampMs }: Record, state: numbe
 }
 
 export const processInstanceCreations: Projection<'PROCESS_INSTANCE_CREATION'> = {
-  // The event comes before the instance begins, but in a snapshot behind it.
+  // In the log, this event precedes the activation of its instance. In a snapshot, it follows it.
   CREATED(tables, record) {
     instanceCreated(tables, record);
     const { processInstanceKey, tags, businessId } = record.value;
@@ -149,7 +149,10 @@ const JOB_CREATED = JOB_STATES.indexOf('CREATED');
 const JOB_ENDS: readonly unknown[] = [JOB_STATES.indexOf('COMPLETED'), JOB_STATES.indexOf('CANCELED')];
 const OFFER_AGAIN = `UPDATE job SET state = ${JOB_CREATED}, ended = NULL WHERE key = ?1 AND state NOT IN (${JOB_ENDS.join(', ')})`;
 
-/** Workers get a job again whose error nobody has caught, unless it was cancelled. Later events of the job come on top. */
+/**
+ * When the incident of an uncaught BPMN error is resolved, its job is offered again, unless it has ended. The update runs first, so that
+ * later events of the job in this transaction override it.
+ */
 function offerAgain(tables: Tables, jobKey: number): void {
   const state = tables.jobs.written(jobKey)?.['state'];
   if (state === undefined) tables.addFirst(change(OFFER_AGAIN, [jobKey]));
@@ -168,7 +171,7 @@ export const incidents: Projection<'INCIDENT'> = {
       job: keyOrNull(value.jobKey),
       type: ERROR_TYPES.indexOf(value.errorType),
       message: value.errorMessage,
-      // Searches and batch operations select a group by it, so replicas of all builds must agree.
+      // Searches and batch operations select a group of errors by this hash, so all builds must compute the same one.
       hash: textHash(errorPattern(value.errorMessage)),
       state: 0,
       created: timestampMs,

@@ -1,6 +1,6 @@
 /**
- * Notes the phases of a job when they end. The row of the job has its last phase, so a job that succeeds at its first attempt
- * costs nothing here.
+ * Writes a row of the history's table `job_phase` when a phase of a job ends: a lease (RUNNING), a sleep or a backoff. The job's own row
+ * holds its last phase, so a job that succeeds at its first attempt costs nothing here.
  */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
@@ -13,7 +13,7 @@ export const FAILURE_MESSAGE_LENGTH = 500;
 
 const NEXT_KEY = '(SELECT coalesce(max(key), 0) + 1 FROM job_phase WHERE key > 0)';
 
-/** The job has counted its next attempt when an outcome comes after the end of its lease. */
+/** An outcome that arrives after its lease has expired belongs to that lease's attempt, while the job already counts the next one. */
 const LATE_ATTEMPT = attemptOfLastLease('job_phase', '?1', '?2');
 
 function insertion(key: string, started: string, { attempt = 'attempt', worker = '?6' } = {}): string {
@@ -35,15 +35,17 @@ const ADD_STORED_RUN = insertion('?9', '(SELECT CASE WHEN deadline IS NULL THEN 
 });
 const SET_KEY = `UPDATE job_phase SET key = ${NEXT_KEY} WHERE key = ?1`;
 
-/** The first lease stays, because it is the start of a run. */
+/** Keeps only the latest phases of a job, and its first lease, which tells when the work began. */
 const DELETE_OLDEST = `DELETE FROM job_phase WHERE instance = ?1 AND job = ?2 AND key > 0
   AND key <= (SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_PHASES_MAX - 1})
   AND key != coalesce((SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 AND key > 0 AND phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY key LIMIT 1), 0)`;
 
-/** Must come before the record changes the job. An outcome without a lease is a phase without a length. */
+/**
+ * Records the end of a lease. It must run before the record changes the job's row. An outcome without a lease gives a phase of length 0.
+ */
 export function runEnded(outcome: (typeof RUN_ENDS)[number]): (tables: Tables, record: RecordOf<'JOB'>) => void {
   return (tables, record) => {
-    // A run that waits for its turn is parked before any worker has had it.
+    // An enqueued job that waits for an earlier one of its sequence is parked before any worker has had it, so no lease ends.
     if (outcome === 'PARKED' && isUntried(record.value)) return;
     const { worker, errorCode, errorMessage, recurringTime } = record.value;
     const error = outcome === 'ERROR_THROWN' ? [errorCode, errorMessage].filter(Boolean).join(': ') : errorMessage;
@@ -53,13 +55,13 @@ export function runEnded(outcome: (typeof RUN_ENDS)[number]): (tables: Tables, r
   };
 }
 
-/** A suspended instance has taken a result or an error for later. Must come before the record changes the job. */
+/** Ends the lease of a job whose outcome is deferred because its instance is suspended. It must run before the job's row changes. */
 export function outcomeDeferred(tables: Tables, { position, value, timestampMs }: RecordOf<'HELD_COMMAND'>): void {
   const key = value.targetKey;
   phaseEnded(tables, { key, position, value, timestampMs }, 'RUNNING', [null, tables.jobs.written(key)?.['worker'] ?? null, null, null]);
 }
 
-/** Must come before the record changes the job. */
+/** Records the end of a sleep or a backoff. It must run before the record changes the job's row. */
 export function pauseEnded(tables: Tables, record: RecordOf<'JOB'>, phase: 'SLEEPING' | 'BACKING_OFF'): void {
   phaseEnded(tables, record, phase, [null, null, null, null]);
 }
@@ -79,7 +81,7 @@ function phaseEnded(tables: Tables, record: PhaseEnd, phase: (typeof JOB_PHASES)
   tables.add(change(DELETE_OLDEST, [value.processInstanceKey, key]));
 }
 
-/** Changes a job whose phase goes on. */
+/** Changes a job without ending its phase: it sets `touched`, because `updated` is the start of the phase. */
 export function touchJob(tables: Tables, { key, timestampMs }: RecordOf<'JOB'>, members: Record<string, SqlValue>): void {
   tables.jobs.change(key, { ...members, touched: timestampMs });
   // New rows are written without this column.

@@ -25,7 +25,7 @@ export function noteAttempt(tables: Tables, { key, value: { attempt } }: RecordO
   if (attempt > 1) tables.add(change(SET_ATTEMPT, [key, attempt]));
 }
 
-/** The end of a lease has counted an attempt that never begins if the late result is accepted. */
+/** When a lease expires, the job counts its next attempt. If the late result is accepted, that attempt never begins, so undo the count. */
 export function noteLateResult(tables: Tables, { key, timestampMs, value }: RecordOf<'JOB'>): void {
   const mayBeLate = value.lostLeases > 0 || (value.deadline >= 0 && value.deadline <= timestampMs);
   if (mayBeLate) tables.add(change(SET_ATTEMPT, [key, value.attempt > 1 ? value.attempt : null]));
@@ -47,7 +47,7 @@ export const jobProgress: Projection<'JOB_PROGRESS'> = {
         message,
         Math.max(0, timestampMs - ageMs),
       ];
-      // An upgrade in this transaction may add the column.
+      // Decided when the transaction is written, because a schema upgrade in it may add the checksum column.
       tables.addFor(() => [
         tables.variables.hasChecksums ? change(ADD_CHECKED_LINE, [...row, textChecksum(message)]) : change(ADD_LINE, row),
       ]);

@@ -1,4 +1,7 @@
-/** Projects jobs, user tasks and timers. */
+/**
+ * Writes the events of jobs, user tasks and timers into the tables of the history (read model). A job is "parked" while its handler sleeps
+ * or waits for a message or a call. A snapshot describes the current state as events, where the log is no longer there.
+ */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried, JOB_ID_HEADER, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB, USER_TASK_STATES } from '../collections.ts';
@@ -27,7 +30,7 @@ export function placeOf(value: Owner): Place {
   };
 }
 
-/** Characters of the list of workers, from which on it gets no more: a job can fail without end. */
+/** The list of failed workers stops growing at this many characters, because a job can fail without end. */
 const FAILED_WORKERS_LENGTH = 1_000;
 
 /** Counts a failure, and adds the worker (as JSON) to the list if it is not there. */
@@ -38,7 +41,7 @@ const ADD_FAILURE = `UPDATE job SET failures = coalesce(failures, 0) + 1, failed
 
 export const jobs: Projection<'JOB'> = {
   CREATED(tables, { key, value, timestampMs }) {
-    // Nearly every instance has jobs. A spread would add each member behind it by a call.
+    // This is a hot path, so the members are listed: V8 would add each member after a spread with a slow call.
     const { instance, element_instance, definition, element } = placeOf(value);
     tables.jobs.create(key, {
       key,
@@ -94,7 +97,7 @@ export const jobs: Projection<'JOB'> = {
     waitsAgain(tables, record, JOB_STATES.indexOf('TIMED_OUT'));
     tables.add(change('UPDATE job SET timeouts = coalesce(timeouts, 0) + 1 WHERE key = ?1', [record.key]));
   },
-  // The record does not say whether the job is parked, and the state must go on saying so.
+  // The record does not say whether the job is parked, so a parked job must keep its stored state.
   RETRIES_UPDATED(tables, record) {
     const { key, value } = record;
     const before = tables.jobs.written(key)?.['state'];
@@ -110,7 +113,7 @@ export const jobs: Projection<'JOB'> = {
     else tables.jobs.change(key, { state: Number(before) + BACKING_OFF });
     tables.jobs.change(key, { updated: timestampMs });
   },
-  // It counts as parked, so that no alert or autoscaler takes it for a job that lacks a worker. The wait shows as a timer.
+  // A delayed job is stored as parked, so that no alert or autoscaler takes it for one that lacks a worker. The wait shows as a timer.
   DELAYED(tables, { key, value }) {
     tables.jobs.change(key, { state: PARKED_JOB, retries: value.retries, priority: value.priority });
     tables.timers.replace(key, { key, ...placeOf(value), due: value.recurringTime, repetitions: 1 });

@@ -17,17 +17,17 @@ export class Lookups {
   /** Ids of the sequence flows that were taken, by process instance. */
   #flows = new Map<number, string[]>();
 
-  /** An instance inherits from the one that called it. */
+  /** A called instance inherits its root, business id and tags from its caller. */
   called(key: number, caller: number): void {
     this.#called.push({ key, caller });
   }
 
-  /** An element instance was completed, and nobody remembers when it began. */
+  /** An element instance was completed, and its start time is only in the database. */
   completed(key: number, place: ElementPlace, atMs: number): void {
     this.#completed.push({ key, place, atMs });
   }
 
-  /** An element instance belongs to another element now, and nobody remembers to which before. */
+  /** An element instance was migrated, and its former element is only in the database. */
   migrated(key: number, to: ElementPlace): void {
     this.#migrated.push({ key, to });
   }
@@ -71,7 +71,7 @@ export class Lookups {
     }
   }
 
-  /** Completes the called instances, which must not be written before. A caller that was called itself is earlier in the list. */
+  /** Fills in what called instances inherit. It must run before their rows are written. Callers precede their callees in the list. */
   *inherit(tables: Tables, dialect: Dialect): Statements<void> {
     const { instances } = tables;
     const unknown = this.#called.filter(({ caller }) => instances.created(caller) === undefined).map(({ caller }) => caller);

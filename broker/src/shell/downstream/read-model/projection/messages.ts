@@ -35,8 +35,8 @@ export const messages: Projection<'MESSAGE'> = {
 const STATES = collections.messageSubscriptions.messageSubscriptionState.enumValues;
 
 /**
- * The subscription of an element instance, on the partition of the instance. It has the definition
- * of its instance. Its copies for other clusters have no rows of their own.
+ * The subscription of an element instance, on the partition of the instance. Its process definition is that of its instance. A subscription
+ * with an `originalKey` is a copy for another cluster, and has no row of its own.
  */
 export const subscriptions: Projection<'PROCESS_MESSAGE_SUBSCRIPTION'> = {
   CREATING: subscriptionBegan,

@@ -1,4 +1,7 @@
-/** The instances that leave or arrive in one transaction. Thousands can, so a few statements serve them all. */
+/**
+ * Updates the history's rows of instances that move to or from another partition or cluster in one transaction. Here, at the source, a
+ * moved instance and its open rows are ended. Thousands can move at once, so a few statements serve them all.
+ */
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
 import { collections, INSTANCE_STATES, JOB_STATES, USER_TASK_STATES } from '../collections.ts';
 import { type Dialect, isAmong, type RowChange } from '../dialect.ts';
@@ -35,7 +38,7 @@ export class MovedRows {
     this.#arrived.push([key, { moved_from: String(formerKey) }]);
   }
 
-  /** The row of an arrived run begins with the arrival, so its enqueue time needs a column. */
+  /** The row of a run (an enqueued job) that has moved here begins at its arrival, so the time of its enqueue needs a column of its own. */
   enqueued(key: number, atMs: number): void {
     this.#enqueued.push([key, { enqueued: atMs }]);
   }
@@ -58,10 +61,10 @@ export class MovedRows {
   *#endRows(dialect: Dialect, counts: ElementCounts): Statements<void> {
     const keys = [JSON.stringify(this.#left.map(([key]) => key))];
     const hasLeft = isAmong(dialect, 'instance');
-    // The target counts these elements, so here they are neither active nor cancelled.
+    // The move's target counts these elements from now on, so here they count as neither active nor canceled.
     for (const row of yield query(`SELECT definition, element FROM element WHERE ${hasLeft} AND +state = 0 AND type != ${BODY}`, keys))
       counts.of({ definition: Number(row['definition']), element: String(row['element']) }).activated--;
-    // The target has the whole journal of a job that goes on there.
+    // The target gets the whole journal (the recorded steps) of an open job, so the copy here is deleted.
     const isOfOpenJob = 'EXISTS (SELECT 1 FROM job j WHERE j.key = journal_entry.job AND +j.ended IS NULL)';
     yield change(`DELETE FROM journal_entry WHERE ${hasLeft} AND ${isOfOpenJob}`, keys);
     for (const [table, changes, time, isOpen] of ENDS) {

@@ -1,4 +1,8 @@
-/** Projects the ends of references to objects, and the events by which such ends are lost. */
+/**
+ * Records when the engine's state drops its references to objects: payloads that clients store outside the broker. A backup from before
+ * that time still needs the object, so the clean-up of objects reads these times. Where such records are lost, a time is recorded for
+ * `ANY_OBJECT`.
+ */
 import { ANY_OBJECT, noteReleases } from '../object-releases.ts';
 import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
@@ -7,7 +11,7 @@ export const objectReferences: Projection<'OBJECT_REFERENCE'> = {
   RELEASED: (tables, { value, timestampMs }) => release(tables, [...value.prefixes], timestampMs),
 };
 
-/** The work behind the cut can still be restored from the former timeline. */
+/** A restore or a forced promotion drops the latest work. The backup still has that work, and it may refer to any object. */
 export const timelines: Projection<'TIMELINE'> = {
   RESTORED(tables, { value, timestampMs }) {
     if (value.promotion !== 'PLANNED') release(tables, [ANY_OBJECT], Math.max(timestampMs, value.lostUntil));
@@ -17,7 +21,7 @@ export const timelines: Projection<'TIMELINE'> = {
   },
 };
 
-/** A partition takes its history with it. */
+/** A deleted partition's history is gone, and with it the times that it had recorded. */
 export const partitionRemovals: Projection<'PARTITION_REMOVAL'> = {
   DELETED: (tables, { timestampMs }) => release(tables, [ANY_OBJECT], timestampMs),
 };

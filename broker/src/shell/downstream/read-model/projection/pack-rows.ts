@@ -1,4 +1,7 @@
-/** Makes the rows of `variable-packs.ts` for one write. */
+/**
+ * Builds the rows of packs for one write to SQLite. A pack is one row that holds up to eight variables with consecutive keys of an ended
+ * instance, which is cheaper than a row for each. In place of an index, the table `packed_value` lists the instances by name and value.
+ */
 import type { Columns, Dialect } from '../dialect.ts';
 import { INDEXED_CHARACTERS, indexedPart, LONG_VALUE_MIN } from '../long-values.ts';
 import { change, type SqlRow, type SqlValue, type Statement } from '../statements.ts';
@@ -14,7 +17,7 @@ const CHECKED_COLUMNS: Columns = { ...COLUMNS, own: [...COLUMNS.own, ...columnsO
 const NONE = { checksum: null, key: null, instance: null, name: null, value: null, digest: null };
 const SURROGATE = /[\ud800-\udfff]/;
 
-/** A variable whose scope is its instance, and whose value is spelled plainly. */
+/** A variable that fits a pack: its scope is its instance, and its JSON value is in canonical form. */
 export interface PackedVariable {
   readonly key: number;
   readonly instance: number;
@@ -26,7 +29,7 @@ export interface PackedVariable {
 
 /** `variables`: in the order of their creation. */
 export function* packInsertions(dialect: Dialect, variables: readonly PackedVariable[], hasChecksums: boolean): Iterable<Statement> {
-  // No other write has this key.
+  // The first variable's key identifies this write.
   const written = variables[0]?.key;
   if (written === undefined) return;
   const packs = runsOf(variables).map((run) => packOf(run, written));
@@ -99,7 +102,7 @@ function packOf(run: readonly PackedVariable[], written: number): SqlRow {
   };
 }
 
-/** The keys of the instances with commas between them, by name and by `INDEXED_START`. */
+/** The keys of the instances, joined with commas, by the variable's name and the start of its value (empty for objects and lists). */
 function instancesByValue(variables: readonly PackedVariable[]): ReadonlyMap<string, ReadonlyMap<string, string>> {
   const byName = new Map<string, Map<string, string>>();
   for (const { instance, name, value, digest } of variables) {
@@ -118,10 +121,10 @@ function startOf(value: string): string {
   return SURROGATE.test(start) ? indexedPart(value).join('') : start;
 }
 
-/** Different texts can be stored alike: see `readable`. */
+/** Two different values can be stored as the same text, because the zero character is replaced. Their lists are then joined. */
 const JOIN_LISTS = "ON CONFLICT DO UPDATE SET instances = rtrim(instances, ']') || ',' || ltrim(excluded.instances, '[')";
 
-/** The texts by their numbers of rows, of which a dialect has few. */
+/** The statements by their number of rows. There are only a few different numbers. */
 const valueInsertions = new Map<number, string>();
 
 function valueInsertion(count: number): string {

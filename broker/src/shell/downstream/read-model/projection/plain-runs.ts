@@ -1,4 +1,8 @@
-/** Projects a plain run like the events of `expandRecord`, without building them. `plain-runs.test.ts` compares both. */
+/**
+ * Writes plain runs into the history. A plain run is a simple enqueued job whose start and completion are one compact event each, in place
+ * of the many events of a process instance. The rows must equal those of the ordinary events (`expandRecord`), which are not built, to save
+ * time. `plain-runs.test.ts` compares both.
+ */
 import { elementsOfRun, variablesOfRun } from '../../../../core/protocol/expand-record.ts';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
@@ -7,7 +11,7 @@ import { noteResult } from './instances.ts';
 import type { Project, Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
 
-/** `projectionOf`: how an ordinary event of the log is projected. Those used here read no more of a record than they get. */
+/** `projectionOf` returns the function that applies an ordinary event. The functions used here read only the few members that they get. */
 export function plainRuns(
   projectionOf: <T extends ValueTypeName>(valueType: T, intent: Intent<T>) => Project<T> | undefined,
 ): Projection<'PLAIN_RUN'> {

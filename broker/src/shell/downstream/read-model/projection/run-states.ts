@@ -1,4 +1,7 @@
-/** Copies into the row of a job the state that the engine gives its run. */
+/**
+ * Keeps the state of each run (an enqueued job: waiting, running, retrying, ...) in the history's row of its job. It is derived with the
+ * engine's own function, so that both agree. It also counts the job's consecutive failures.
+ */
 import type { JobState } from '../../../../core/engine/state/jobs.ts';
 import { dueAtOf, JOB_STATE_AFTER, lacksWorker, runStateOf } from '../../../../core/engine/state/run-state.ts';
 import type { Value, ValueTypeName } from '../../../../core/protocol/value-types.ts';
@@ -14,7 +17,7 @@ const COUNT_FAILURE = 'UPDATE job SET failing = coalesce(failing, 0) + 1 WHERE k
 const SET_RETRY_DUE = 'UPDATE job SET retry_due = ?2 WHERE key = ?1';
 const FORGET_FAILURES = 'UPDATE job SET failing = NULL WHERE key = ?1 AND failing IS NOT NULL';
 
-/** Events of other value types do not have the job. They end its delay, if it had one. */
+/** Stores the run's state. Only events of jobs carry the job's value; for the others, the default stands for a job without a delay. */
 function note(tables: Tables, jobKey: number, state: JobState, value: Value<'JOB'> = job.codec.initial): void {
   if (jobKey < 0) return;
   const runState = runStateOf({ state, value });
@@ -34,12 +37,12 @@ const ofJobs = Object.entries(JOB_STATE_AFTER).map(([intent, after]): [string, P
   (tables, { key, value }) => {
     note(tables, key, after(value), value);
     if (intent === 'FAILED') countFailure(tables, key, true);
-    // A job is also parked between the attempts of a step.
+    // A job is also parked between the attempts of a durable step. That counts as a failure, while any other parking resets the count.
     else if (intent === 'PARKED') countFailure(tables, key, runStateOf({ state: 'PARKED', value }) === 'RETRYING');
   },
 ]);
 
-/** They must follow the projection that creates the row. */
+/** These must run after the projection that creates the job's row. */
 export const runStates: Projections = {
   JOB: Object.fromEntries(ofJobs),
   JOB_BATCH: {
@@ -57,7 +60,7 @@ export const runStates: Projections = {
   HELD_COMMAND: { HELD: (tables, { value }) => note(tables, value.kind === 'OUTCOME' ? value.targetKey : -1, 'REPORTED') },
 };
 
-/** A snapshot tells a leased job as created, with its deadline. */
+/** For a snapshot of the state, which describes a leased job as CREATED with its deadline. */
 export const foundRunStates: Projections = {
   ...runStates,
   JOB: {

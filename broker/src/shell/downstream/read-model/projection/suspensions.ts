@@ -80,7 +80,10 @@ export const suspensions = {
   RESUMED: (tables: Tables, record: Record): void => end(tables, record, textOrNull(record.value.actor)),
 };
 
-/** A deferred outcome ends the lease of its job, which stays open. With a deadline, it would count as running until the resume. */
+/**
+ * A job's outcome is deferred while its instance is suspended. The lease ends, but the job stays open. With a deadline, it would count as
+ * running until the resume.
+ */
 export const deferredCommands: Projection<'HELD_COMMAND'> = {
   HELD(tables, record) {
     if (record.value.kind !== 'OUTCOME') return;

@@ -1,4 +1,7 @@
-/** The changes of one transaction, in all tables that belong to instances, and what they need to look up. */
+/**
+ * Collects the changes that events make to the tables of the history (read model) during one transaction, and writes them together. A row
+ * that is created and changed in one transaction is so written once. What only the database knows is looked up in bulk at the write.
+ */
 import type { Dialect } from '../dialect.ts';
 import { indexRunTags } from '../run-tags.ts';
 import { change, type SqlValue, type Statement, type Statements } from '../statements.ts';
@@ -29,7 +32,7 @@ export interface InstanceRow {
   readonly business: string | null;
   /** Ids of sequence flows, each behind a line feed. */
   readonly flows: string;
-  /** 1 if the result of a job was stored. Only a database with checksums gets it: see `outcome-check.ts`. */
+  /** 1 if a job's result was stored, so that a lost result shows as damage. Only a database with checksums has it. */
   readonly has_result: number | null;
 }
 
@@ -57,7 +60,10 @@ export interface Place {
 
 type Row = Record<string, SqlValue>;
 
-/** A table of items with a place. `common`, `own` and `kept`: see `Columns`. */
+/**
+ * A table of items that belong to an element. Its further columns: `common` ones are equal in many rows, `own` ones differ, and `kept` ones
+ * keep their value when a snapshot writes the row again.
+ */
 function placed(table: string, common: readonly string[], own: readonly string[], kept: readonly string[] = []): RowBuffer<Row> {
   return new RowBuffer<Row>(table, {
     own: ['key', 'instance', 'element_instance', ...own],
@@ -72,7 +78,10 @@ export interface Creation {
   readonly tags: string | null;
 }
 
-/** Commands of people that can still create an instance. People give few, and each is answered within seconds. */
+/**
+ * Most commands of people that are remembered, to link an audit entry to the instance that its command creates. People give few commands,
+ * and each is answered within seconds.
+ */
 const AUDITED_POSITIONS_MAX = 1_000;
 
 /** Limit of the creations that are in memory. */
@@ -81,12 +90,12 @@ const CREATIONS_MAX = 1_000;
 /** Limit of the element instances whose beginning is in memory. */
 const STARTS_MAX = 100_000;
 
-/** See {@link Tables.writeEnded}. Fewer would not fill the long statements. */
+/** {@link Tables.writeEnded} waits for so many ended instances. Fewer would not fill the multi-row statements. */
 export const ENDED_INSTANCES_MAX = 256;
 
 /** The tables of one database. Changes are collected until {@link write}. */
 export class Tables {
-  /** The feature level that the records have named; undefined once the tables are upgraded to it. */
+  /** The feature level that records have raised the partition to; undefined once the schema is upgraded to it. */
   level: number | undefined;
   /** The names in the table `meta`, with those that this transaction will add. */
   marks = new Set<string>();
@@ -185,9 +194,9 @@ export class Tables {
   readonly #starts = new Map<number, number>();
   /** Instances that have ended since the last write. */
   #ended = new Set<number>();
-  /** See {@link tagged}. */
+  /** Instances whose tags the next write enters into the index of runs' tags. */
   #tagged: number[] = [];
-  /** Changes of rows that are few. */
+  /** Single statements for rare changes, which need no buffer. */
   #added: (Statement | ((dialect: Dialect) => readonly Statement[]))[] = [];
   #addedFirst: Statement[] = [];
   /** Number of the partition in the upper bits of its keys. */
@@ -210,7 +219,7 @@ export class Tables {
   /** Writes all changes into the current transaction of the database. */
   *write(dialect: Dialect, isSnapshot = false): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
-    // A row that was there before a snapshot keeps its own start.
+    // Not for a snapshot of the state: a row that exists already keeps its own start time, which the snapshot does not know.
     if (!isSnapshot) this.#keepStarts();
     if (this.#ended.size > 0 && hasPacks(dialect, this.marks)) yield* this.variables.writeFinal(dialect, this.#ended, true);
     this.#ended = new Set();
@@ -227,8 +236,8 @@ export class Tables {
   }
 
   /**
-   * Writes the frequent rows of the instances that have ended, if those are many. Until the end of the transaction, they would leave
-   * the processor's caches and reach the old generation.
+   * Writes the rows of ended instances early, if there are many. Kept until the end of the transaction, they would leave the processor's
+   * caches and be promoted to the garbage collector's old generation.
    */
   *writeEnded(dialect: Dialect): Statements<void> {
     yield* this.variables.documents.writeMany(dialect);
@@ -265,7 +274,7 @@ export class Tables {
     this.#added.push(statements);
   }
 
-  /** Must follow an added statement that writes one of the `CHECKED_COLUMNS`. */
+  /** Sets the checksum of a text. It must follow an added statement that writes a column that has one. */
   addChecksum(table: string, column: string, key: number, value: SqlValue): void {
     const text = `UPDATE ${table} SET ${checksumColumn(column)} = ? WHERE key = ?`;
     this.addFor(() => (this.variables.hasChecksums ? [change(text, [textChecksum(value), key])] : []));

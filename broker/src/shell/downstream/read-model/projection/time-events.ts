@@ -1,4 +1,7 @@
-/** What the events of the log add to the sums over time. A snapshot adds nothing: it does not say when things happened. */
+/**
+ * Says what each event of the log adds to the time series of the history: counters, backlog and durations by minute, which feed the
+ * statistics over time. A snapshot of the state adds nothing, because it does not say when things happened.
+ */
 import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/state/appliers/job.ts';
 import type { AnyRecord, RecordOf } from '../../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
@@ -87,7 +90,7 @@ export const timeEvents: { readonly [T in ValueTypeName]?: Projection<T> } = {
   },
 };
 
-/** What arrives by a move joins the backlog. Its start has counted where it came from. */
+/** An instance or job that has moved here from another partition joins the backlog. Its start was counted at the source. */
 export function countArrival(tables: Tables, record: AnyRecord): void {
   if (record.valueType === 'JOB') countJob(tables, record, undefined, 1);
   else if (record.valueType === 'PROCESS_INSTANCE' && record.value.flowScopeKey < 0) countInstance(tables, record, undefined, 1);

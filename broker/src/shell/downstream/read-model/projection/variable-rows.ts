@@ -1,4 +1,8 @@
-/** The variables of one transaction. Only the last value of each is read, and a copy of a recent long value not at all. */
+/**
+ * Collects and writes the variables of one transaction of the history, and computes only from the last value of each. A variable is stored
+ * in one of four ways: as a row; as a row that refers to a shared long value; in a pack, one row for several variables of an ended
+ * instance; or in a document, one row for the whole input or result of an enqueued job.
+ */
 
 import { hash } from 'node:crypto';
 import { variablesOfRun } from '../../../../core/protocol/expand-record.ts';
@@ -27,7 +31,7 @@ interface RecentValue {
   readonly key: number;
   readonly start: string;
   readonly digest: string | null;
-  /** Another plain form is as long as the value, so it is not kept. */
+  /** Whether the value is in canonical form. If not, its canonical form is as long as the value, and so is not cached. */
   readonly isPlain: boolean;
 }
 
@@ -41,7 +45,7 @@ function rowsOfInput({ instance, document }: SqlRow): readonly NewRow[] {
 }
 
 export class VariableRows {
-  /** See `hasChecksums`. */
+  /** Whether the database stores a checksum with each variable. */
   hasChecksums = false;
   readonly former = new FormerValues();
   readonly documents = new DocumentRows();
@@ -96,7 +100,7 @@ export class VariableRows {
     this.clear();
   }
 
-  /** Writes the new variables of instances that have ended. No event follows for them, and a packed one could not change. */
+  /** Writes the new variables of instances that have ended. No event follows for them, so they may go into packs, which cannot change. */
   *writeFinal(dialect: Dialect, ended: ReadonlySet<number>, packs: boolean): Statements<void> {
     const { taken, left } = splitRows(this.#created, (row) => ended.has(row.instance));
     this.#created = left;
@@ -124,7 +128,7 @@ export class VariableRows {
     yield* this.#insert(dialect, rows);
   }
 
-  /** A pack lacks the columns for all else. */
+  /** A pack has no columns for a scope, a canonical form, a shared long value or fingerprints of former values. */
   #fitsPack({ key, instance, scope, plain, long_value }: NewRow): boolean {
     return scope === instance && plain === null && long_value === null && !this.former.has(key);
   }

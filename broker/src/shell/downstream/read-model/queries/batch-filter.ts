@@ -1,6 +1,6 @@
 /**
- * Selects instances by the batch operations that had them as items. Only the deployment partition has the items, so
- * the condition becomes one on keys before the other partitions are asked.
+ * Rewrites a filter that selects instances by the batch operations that had them as items. Only the partition that takes deployments stores
+ * those items, so the condition is replaced with a list of instance keys before the other partitions are asked.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
@@ -14,7 +14,7 @@ type InstancesOf = (condition: LooseFilter) => Promise<readonly string[] | Query
 const FIELDS: readonly string[] = ['batchOperationKey', 'batchOperationId'];
 /** Conditions on operations in one filter. Each is a query of its own. */
 const LOOKUPS_MAX = 20;
-/** No instance has it. An empty list would select all. */
+/** A key that no instance has. It keeps the list from being empty, which would select all instances. */
 const NO_KEY = '0';
 
 /** Returns a filter of instances that has keys in place of the conditions on batch operations. */

@@ -1,4 +1,7 @@
-/** Where stack traces and the conditions of gateways are. */
+/**
+ * Maps the fields of two collections of the history to SQL: the stack traces of failed jobs, and the conditions of gateways with an
+ * incident. Both are columns of other tables.
+ */
 
 function rowsOf(table: string, condition: string): { from: string; key: string; tenant: string } {
   return {

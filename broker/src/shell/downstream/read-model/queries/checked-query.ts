@@ -14,7 +14,7 @@ export interface SentQuery {
   readonly question: Query;
   /** What the rules of the proxy let the caller see. */
   readonly visible?: readonly VisiblePart[] | undefined;
-  /** See `QueryOptions`. */
+  /** The only partitions to ask, by the numbers in the upper bits of keys. Default: all. */
   readonly partitions?: readonly number[] | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** Where the fields of the collections are in the database. */
+/**
+ * Maps each field of each collection of the history (read model) to its SQL. `x` is always the collection's own table. Names such as
+ * `:state` are placeholders, which are filled in for each query.
+ */
 
 import { BATCH_OPERATION_STATES } from '../../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
@@ -44,7 +47,7 @@ export const REMOTE_KEYS: ReadonlySet<string> = new Set([
   'batchOperationItems.processInstanceKey',
 ]);
 
-/** Fields whose rows have the forms of `json-value.ts`, too. Other JSON is written by the broker, and compared as text. */
+/** JSON fields that have a canonical form and a digest beside them, and so are compared by value. Other JSON is compared as text. */
 export const JSON_FORMS: ReadonlySet<string> = new Set(['variables.value', 'messages.variables', 'decisionInstances.result']);
 /** Longer values of variables are cut in a search. */
 export const VALUE_CHARACTERS_MAX = 8_191;
@@ -276,7 +279,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       messageName: 'x.name',
       correlationKey: 'x.correlation',
       correlationTime: 'x.correlated',
-      // A number alone would name a column in ORDER BY.
+      // The cast is needed because a bare number in ORDER BY would name a column.
       partitionId: 'CAST(:partition AS BIGINT)',
     },
   },
@@ -312,7 +315,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
     columns: { ...place, timerKey: 'x.key', dueDate: 'x.due', repetitions: 'x.repetitions' },
   },
   sequenceFlows: {
-    // The first line is empty.
+    // `flows` has a line feed before each id, so its first line is empty.
     from: `instance x JOIN :flows ON f.value != '' LEFT JOIN definition d ON d.key = x.definition`,
     key: partKeySql('x.key', 'f.key'),
     tenant: 'd.tenant',

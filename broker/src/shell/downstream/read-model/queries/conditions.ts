@@ -12,19 +12,21 @@ export interface FilterContext {
   readonly collection: CollectionName;
   readonly numbers: PartitionNumbers;
   readonly dialect: Dialect;
-  /** See `frequentValues`. */
+  /** The variables of the filter (JSON of name and value) that very many instances have. These are not looked up by the index of values. */
   readonly frequent: ReadonlySet<string>;
-  /** See `variable-packs.ts`. */
+  /** Whether several variables of an ended instance may share one row (a pack), so that those rows must be searched too. */
   readonly hasPacks: boolean;
-  /** Absent: the documents of runs are not searched. */
+  /**
+   * What the filter matches in documents: inputs and results of enqueued jobs that are stored as one row. Absent: they are not searched.
+   */
   readonly documents?: DocumentMatches | undefined;
 }
 
-/** What `document-matches.ts` has found for a filter. */
+/** The result of searching those documents once, before the filter's SQL is built. */
 export interface DocumentMatches {
-  /** JSON lists of keys, by the JSON of a name and a scalar. That of a frequent value is incomplete. */
+  /** JSON lists of instance keys, by the JSON of a variable's name and scalar value. The list of a very frequent value is incomplete. */
   readonly instances: ReadonlyMap<string, string>;
-  /** The plain texts that equal an object or a list, by its digest. */
+  /** For each object or list of the filter, by its digest: the stored JSON texts that equal it. */
   readonly spellings: ReadonlyMap<string | null, ReadonlySet<string>>;
 }
 

@@ -1,4 +1,9 @@
-/** The variables in documents have neither an index nor digests. So the values of a filter are looked for once, before its statements. */
+/**
+ * Searches documents for the values of a filter. A document is the whole input or result of a run (an enqueued job), stored as one row of
+ * JSON. Unlike ordinary variables, its members have no index and no digest (a hash that ignores member order and number format). So
+ * documents are scanned once, before the query's statements: for the instances with a wanted scalar, and for the spellings (stored JSON
+ * texts) that equal a wanted object or list.
+ */
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { comparedForms } from '../json-value.ts';
@@ -15,7 +20,7 @@ import { equalScalar, FREQUENT_MATCHES, variableFilters } from './variable-sql.t
 
 /** Limit of all texts that equal the objects and lists of a filter, in UTF-16 units. */
 const SPELLINGS_LENGTH_MAX = 16 * 1024 * 1024;
-/** Documents are ruled out by the words of so many objects and lists, and by so many words of each. */
+/** A cheap substring test rules documents out first. It is used for up to so many objects and lists, with so many words of each. */
 const OPERANDS_MAX = 16;
 const WORDS_MAX = 8;
 
@@ -42,7 +47,7 @@ function valueTests(filter: LooseFilter): readonly Test[] {
   return [...testsOn(filter, 'value'), ...[filter['$and'], filter['$or']].flat().filter(isObject).flatMap(valueTests)];
 }
 
-/** Undefined: the filter selects no run. One that is migrated to another process has ordinary variables. */
+/** The condition for the documents that can matter. Undefined: the filter selects no run. A migrated run has ordinary variables. */
 function documentsOfInstances(context: FilterContext, filter: LooseFilter): Sql | undefined {
   const listed = (name: string) => testsOn(filter, name).flatMap((test) => (test.operator === '$in' ? [test.values] : []))[0];
   const isOfJobs = listed('processDefinitionId')?.some((id) => String(id).startsWith(jobProcessId(''))) ?? true;
@@ -82,7 +87,10 @@ function* spellingsOf(scope: Sql, tests: readonly Test[]): Statements<DocumentMa
   }
 }
 
-/** Each spelling of a value has as many quotes, and the same letters and significant digits outside of exponents. */
+/**
+ * A cheap test for values that may equal an operand. Equal JSON values have equally many quotes, and the same words and significant digits
+ * outside exponents.
+ */
 function mayEqual({ plain }: { readonly plain: string }): Sql {
   const enumValues = new Set(plain.replace(/(?<=\d)[eE][+-]?\d+/g, ' ').match(/[a-zA-Z]+|[1-9]+/g));
   const longest = [...enumValues].sort((one, other) => other.length - one.length).slice(0, WORDS_MAX);

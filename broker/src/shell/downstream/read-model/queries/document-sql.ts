@@ -1,4 +1,8 @@
-/** Conditions that lead to the rows of `run-documents.ts`. To look for a text in a document costs much less than to take it apart. */
+/**
+ * Cheap SQL conditions that narrow a search of variables to few documents. A document is the whole input or result of an enqueued job,
+ * stored as one row of JSON, and a substring search in it costs much less than parsing it. `x.pack` is the document's key. A document with
+ * `plains` has values that are not in canonical form, so a substring search cannot rule it out.
+ */
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { DOCUMENT_VARIABLES } from '../run-documents.ts';
 import { globOf } from '../sqlite-dialect.ts';
@@ -28,7 +32,7 @@ export const documentRows: SharedRows = {
   },
 };
 
-/** True at least for the documents `x` with such a variable, or with one whose name ends so. */
+/** True at least for the documents `x` that have this variable. It may also match one whose name merely ends with `name`. */
 export function mayHaveMember(name: string, plain = ''): Sql {
   if (name === RESULT_VARIABLE) return { text: 'x.pack != x.instance + 1', parameters: [] };
   return { text: '(x.plains IS NOT NULL OR instr(x.document, ?) > 0)', parameters: [`${name}":${plain}`] };

@@ -1,4 +1,4 @@
-/** Finds the numbers and addresses that all messages of a group of incidents have in common. */
+/** Computes one message for a group of similar incidents: numbers and ids that differ within the group become #, and the others stay. */
 import { commonMessage, errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { QueryProblem } from '../queries.ts';

@@ -64,7 +64,7 @@ function amongSql({ dialect, numbers }: FilterContext, field: NamedField, sql: s
   }
   const { kind } = field.field;
   if (kind !== 'enum' && kind !== 'flag') return among(dialect, sql, [...stored]);
-  // These are part of the text, because an index of some rows is used only then.
+  // These values are written into the SQL, because a partial index is used only for literals.
   const textOf = (one: string | number): string => (kind === 'enum' ? `${sql} = ${one}` : one === 1 ? sql : `NOT (${sql})`);
   return joined(
     'OR',

@@ -40,7 +40,7 @@ function fieldsSql(context: FilterContext, filter: LooseFilter): Result {
     parts.push(conditionSql(context, field, sql, condition));
   }
   parts.push(...(related?.sql(context, filter) ?? []));
-  // Open jobs and user tasks have indexes of their own.
+  // This condition is redundant, but lets the database use the partial indexes of open jobs and user tasks.
   if (OPEN_STATES[collection]?.includes(filter['state']) === true) parts.push({ text: 'x.ended IS NULL', parameters: [] });
   return joined('AND', parts);
 }

@@ -1,4 +1,7 @@
-/** Statistics that are complete or refused: their groups are added up, sorted and paged later. */
+/**
+ * Statistics of one partition that return all their groups, or fail if there are too many. They cannot be truncated here, because the
+ * groups of all partitions are added up, sorted and paged later.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import { RUN_STATES, type RunState } from '../../../../core/protocol/values/run.ts';

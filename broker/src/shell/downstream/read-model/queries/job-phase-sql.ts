@@ -1,13 +1,16 @@
-/** Where the phases of jobs are. */
+/**
+ * SQL for the phases of jobs in the history (waiting, running, sleeping, ...). The current phase is derived from the job's row, and past
+ * ones are rows of `job_phase`. The stored state of a job has `BACKING_OFF` added while the job backs off.
+ */
 import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB } from '../collections.ts';
 import { JOB_PHASES } from '../job-phase-collection.ts';
 
 const numberOf = (phase: (typeof JOB_PHASES)[number]): number => JOB_PHASES.indexOf(phase);
 
-/** `first` may be null. The databases have different names for this function. */
+/** SQL for the later of two times; `first` may be null. SQLite and PostgreSQL have different names for this function. */
 const later = (first: string, second: string): string => `CASE WHEN ${first} > ${second} THEN ${first} ELSE ${second} END`;
 
-/** A job of a listener of the process has no element. */
+/** Whether an incident stops the job. The job of a process-level listener has no element row, so its retries are checked too. */
 const IS_STOPPED = `x.state = ${JOB_STATES.indexOf('FAILED')} AND x.retries <= 0
   OR (SELECT e.incident FROM element e WHERE e.key = x.element_instance) IS NOT NULL`;
 

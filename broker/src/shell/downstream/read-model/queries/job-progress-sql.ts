@@ -1,4 +1,6 @@
-/** Where the progress and the logs of jobs are. */
+/**
+ * Maps the fields of two collections of the history to SQL: the progress that handlers have reported for their jobs, and their log lines.
+ */
 
 export const REPORTED_JOBS = '(SELECT * FROM job WHERE reported IS NOT NULL)';
 

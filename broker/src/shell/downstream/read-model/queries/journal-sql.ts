@@ -1,4 +1,7 @@
-/** Where the entries of journals are. They have the place of their job. */
+/**
+ * Maps the fields of journal entries (the recorded steps, sleeps, waits and calls of a job's handler) to the history's SQL. An entry takes
+ * its instance, element and tenant from its job. `cutEntrySource` has the entries whose value is stored truncated.
+ */
 
 export const journalSource = {
   from: 'job xj JOIN journal_entry x ON x.instance = xj.instance AND x.job = xj.key LEFT JOIN definition d ON d.key = xj.definition',

@@ -1,4 +1,7 @@
-/** Compares JSON texts by their values. The row of such a column has the forms of `json-value.ts`, too. */
+/**
+ * Builds SQL that compares JSON texts by their values. Beside such a column, a row has `plain`, the canonical text if it differs, and
+ * `digest`, a hash of an object or a list that ignores member order and number format.
+ */
 import type { Dialect } from '../dialect.ts';
 import { comparedForms, DECIMAL_PLACES_MAX } from '../json-value.ts';
 import type { Sql } from '../statements.ts';

@@ -33,7 +33,7 @@ interface OrderColumn {
   readonly isDescending: boolean;
 }
 
-/** Where an item is in the order. */
+/** Where an item is in the order: the values that it is sorted by, then its partition and key. A cursor encodes this. */
 export interface Place {
   /** The stored values of the columns. */
   readonly values: readonly SqlValue[];
@@ -106,7 +106,7 @@ export function orderSql(
   return [...parts, ...keys.map((key) => `${key} ${directionOf(isDescending, isBackward)}`)].join(', ');
 }
 
-/** The same for selected rows, which have their place in the columns `order0`, `order1`, ... and `place`. */
+/** The ORDER BY for rows that were selected already, with their sort values in `order0`, `order1`, ... and their key in `place`. */
 export function selectedOrderSql({ columns, isDescending }: Order, isBackward: boolean): string {
   const parts = columns.map((column, index) => `order${index} ${directionOf(column.isDescending, isBackward)}`);
   return [...parts, `place ${directionOf(isDescending, isBackward)}`].join(', ');

@@ -1,4 +1,7 @@
-/** The statistic `overTime`, from the sums of `time-sums/`. */
+/**
+ * The statistic `overTime`: counts, backlog and durations of instances and jobs for each interval of a period. It reads sums that the
+ * history keeps by interval, in one series for each tenant, process and job type.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { boundOf, type Durations, durationsOf } from '../../../../summaries/durations.ts';
 import { dateMs } from '../date-text.ts';
@@ -57,8 +60,9 @@ function intervalsOf(about: OverTime['about']): Intervals | QueryProblem {
 }
 
 /**
- * Selects the sums since a time, and one row without a key that has the present backlog: in one statement, so both are of the same moment.
- * `visible` is about the columns `tenant` and `process`. The series of a whole tenant has no process, so who is limited to some lacks it.
+ * Selects the sums since a time, and one row without a key that has the present backlog. It is one statement, so that both are of the same
+ * moment. `visible` is the caller's condition on `tenant` and `process`. The series of a whole tenant has no process, so a caller who may
+ * see only some processes does not get it, and their own series are added up.
  */
 function sumsAndBacklog(visible: Sql, jobType: string | undefined, fromMs: number): Statement {
   const type = jobType === undefined ? [] : [jobType];

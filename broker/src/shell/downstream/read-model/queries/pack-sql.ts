@@ -1,6 +1,6 @@
 /**
- * The keys and names of packed variables are in no index. These conditions lead to their packs. Each follows from a part of the
- * query, which must be tested beside it.
+ * Narrows a search of variables to the packs that can match. A pack is one row with several variables of an ended instance, whose keys and
+ * names are in no index. Each condition here is only implied by a part of the filter, so the filter itself must be applied as well.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { storableJson } from '../../exporters/targets/postgres-json.ts';
@@ -43,12 +43,12 @@ export function* rowsOfFilter(rows: SharedRows, numbers: PartitionNumbers, filte
       ? rows.from(Number(stored(numbers, 'variableKey', [test.text])[0]), test.operator.startsWith('$lt'))
       : [],
   );
-  // A key names fewer packs than a name, and needs no count.
+  // Try keys first: they lead to fewer packs than names do, and need no count of matches.
   const lead = (yield* leadOf(rows, numbers, filter, false)) ?? (yield* leadOf(rows, numbers, filter, true));
   return joined('AND', [lead ?? ALL, ...bounds]);
 }
 
-/** Undefined: no index helps. */
+/** Returns the condition that leads to the candidate rows through an index. Undefined: no index helps. */
 function* leadOf(rows: SharedRows, numbers: PartitionNumbers, filter: LooseFilter, usesNames: boolean): Statements<Sql | undefined> {
   const listed = (name: string): readonly (string | number)[] | undefined =>
     testsOn(filter, name).flatMap((test) => (test.operator === '$in' ? [stored(numbers, name, test.values)] : []))[0];

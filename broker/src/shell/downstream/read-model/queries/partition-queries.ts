@@ -35,7 +35,10 @@ const COSTLY_TOTAL_MAX = 1_000;
 /** Most items of a page, and most that an offset can skip. */
 export const ITEMS_MAX = 10_000;
 const LIMIT_DEFAULT = 100;
-/** The items of a partition come with their places if they have at most their share of this, or at most this each; bytes. */
+/**
+ * In bytes. An item is returned at once if it fits its share of the first limit, or the second. Of a larger one, only the sort position is
+ * returned, because it may not make it into the merged page.
+ */
 const INLINE_BYTES_MAX = 1024 * 1024;
 const SMALL_ITEM_BYTES = 1024;
 const NOT_UPGRADED: QueryProblem = { kind: 'unavailable', problem: 'the history of an old release is being upgraded: repeat the call' };
@@ -59,7 +62,7 @@ export interface PartialPage {
   readonly hasMore: boolean;
 }
 
-/** What a query may see, and where. */
+/** What the caller may see, and which optional forms of storage the database has. Packs and documents are rows with several variables. */
 interface Scope {
   readonly visible: QueryOptions['visible'];
   readonly hasPacks: boolean;
@@ -67,7 +70,7 @@ interface Scope {
   readonly hasChecksums: boolean;
 }
 
-/** Rows that are read beside the table of variables. */
+/** Packs or documents, which a search of variables reads too. `lead` is the condition that narrows them down. */
 interface Shared {
   readonly rows: SharedRows;
   readonly lead: Sql;
@@ -94,7 +97,7 @@ export class PartitionQueries {
     this.#dialect = dialect;
   }
 
-  /** Answers a query. `completeSinceMs`: see `Answered`. */
+  /** Answers a query. `completeSinceMs`: finished instances that ended before this time may be missing. */
   *ask(
     query: Query,
     visible: QueryOptions['visible'],
@@ -136,7 +139,7 @@ export class PartitionQueries {
     if (isProblem<QueryProblem>(place)) return place;
     const parts = place === undefined ? [filter] : [filter, beyondSql(collection, order, place, isBackward, this.#numbers.number)];
     const limit = range.limit + range.from;
-    // A power of two, because it is part of the statement, and statements are kept.
+    // A power of two, because the limit is part of the statement's text, and each different statement is compiled and cached.
     const itemBytesMax =
       defersLarge === true ? Math.max(SMALL_ITEM_BYTES, 2 ** Math.floor(Math.log2(INLINE_BYTES_MAX / (limit + 1)))) : undefined;
     const shared = yield* this.#sharedOf(collection, search.filter, scope);
@@ -232,7 +235,7 @@ export class PartitionQueries {
       ? this.#statement(own.text, own.parameters)
       : this.#statement(`${all.text} ORDER BY ${selectedOrderSql(order, isBackward)} LIMIT ?`, [...all.parameters, limit]);
     yield* checkDocuments(rows.filter(({ in_document, bytes }) => in_document !== null && Number(bytes) <= itemBytesMax));
-    // Results are read by key. A list would pay for each of its rows.
+    // Check a single instance for damage to its state or result. Results are read by key, and a list would pay for each of its rows.
     if (isChecked && (collection === 'processInstances' || collection === 'runs') && rows.length === 1)
       yield* checkOutcomes({ text: 'x.key = ?', parameters: [Number(rows[0]?.['place'])] }, scope.hasDocuments);
     const fields = Object.keys(sources[collection].columns).flatMap((name) => {
@@ -269,7 +272,7 @@ export class PartitionQueries {
     return { count: Math.min(count, max), hasMore: count > max };
   }
 
-  /** Fills in what the text of the columns leaves open. */
+  /** Fills in the placeholders that the SQL of fields may contain. */
   #statement(sql: string, parameters: readonly SqlValue[]): Statement {
     const { partitionId, number } = this.#numbers;
     const values = { ':partition': String(partitionId), ':base': String(BigInt(number) << 51n), ':flows': this.#dialect.lines('x.flows') };

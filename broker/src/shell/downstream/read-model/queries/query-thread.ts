@@ -44,7 +44,7 @@ export class QueryThread {
     });
   }
 
-  /** The thread ends itself behind the waiting queries, or is ended after `waitMsMax`; see `ExporterSpec.closeMs`. */
+  /** The thread exits after it has answered the waiting queries, or is terminated after `waitMsMax`. */
   async close(timers: Timers, waitMsMax: number): Promise<void> {
     this.#isClosed = true;
     const worker = this.#worker;

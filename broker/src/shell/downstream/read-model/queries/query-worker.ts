@@ -49,7 +49,7 @@ function close(partitionId: number): void {
   void known?.database.close();
 }
 
-/** A file that an erasure has replaced stays on the disk while it is open, and no further query may come. */
+/** Closes files that were replaced, for example to erase personal data. They stay on the disk while open, and no query may come. */
 function closeReplaced(): void {
   try {
     for (const [partitionId, { file }] of partitions) if (fileAt(databasePath(folder, partitionId)) !== file) close(partitionId);

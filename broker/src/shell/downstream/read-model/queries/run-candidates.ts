@@ -1,6 +1,6 @@
 /**
- * The state of a run is in the row of its job, and to read that is too slow for each of a million. These conditions follow from a filter,
- * so they change no answer, and let indexes rule out most runs first.
+ * Speeds up searches of runs (enqueued jobs) in the history. A run's state is in its job's row, which is too slow to read for each of a
+ * million instances. So this adds conditions that the filter implies: they change no answer, but let indexes select few candidates first.
  */
 import { SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import type { RunState } from '../../../../core/protocol/values/run.ts';
@@ -11,11 +11,11 @@ import { ALL, among, isObject, joined, type LooseFilter } from './conditions.ts'
 import { changedBetween } from './run-changes.ts';
 import { IS_UNRETRIED_FAILURE } from './run-sql.ts';
 
-/** So many candidates are named by their keys. */
+/** Up to so many candidates are fetched, and listed in the query by their keys. */
 const LOOKED_UP_MAX = 2_000;
-/** So many are kept as a set, while an index gives the order. Of more, only the first and the last key are used. */
+/** Up to so many candidates form a set that a scan in sort order is tested against. Of more, only the range of their keys is used. */
 const COLLECTED_MAX = 100_000;
-/** Two steps lead from the first of these limits almost to the second. */
+/** The factor by which a count's limit grows. Two steps lead from `LOOKED_UP_MAX` almost to `COLLECTED_MAX`. */
 const LIMIT_GROWTH = 7;
 
 const TAGGED = 'SELECT instance AS key FROM run_tag WHERE tag = ?';
@@ -24,7 +24,7 @@ const OPEN = 'x.state = 0';
 const openJobs = (condition: string): string => `SELECT o.instance AS key FROM definition f CROSS JOIN job o
   WHERE o.ended IS NULL AND o.type = f.name AND o.definition = f.key AND ${condition}`;
 
-/** What the row of the instance says in each state, and a SELECT of at least the keys of its runs that were not retried. */
+/** For each state of a run: a condition on its instance's row, and a SELECT of at least the keys of such runs that were not retried. */
 const STATES: Readonly<Record<RunState, { readonly row: string; readonly keys?: string }>> = {
   DELAYED: { row: OPEN, keys: 'SELECT instance AS key FROM timer WHERE instance IS NOT NULL' },
   WAITING: { row: OPEN },
@@ -51,8 +51,9 @@ interface Candidates {
 }
 
 /**
- * `own`: the condition of the filter. Its SELECT of keys is left out, because that has other instances than runs, too.
- * `isLaterPage`: a cursor says where to begin. To collect all candidates for each page would make a list cost the square of its length.
+ * Adds the narrowing conditions to `own`, the filter's condition. The SELECT of keys that `own` may have is dropped, because it includes
+ * instances that are no runs. `isLaterPage`: a cursor says where to begin. Collecting all candidates for each page would make a list cost
+ * the square of its length.
  */
 export function* withRunCandidates(dialect: Dialect, own: Sql, filter: LooseFilter = {}, isLaterPage = false): Statements<Sql> {
   const isOne = filter['processInstanceKey'] !== undefined;
@@ -85,7 +86,7 @@ function ofQueue({ queue }: LooseFilter): Candidates {
   return typeof queue === 'string' ? { keys: { text: QUEUED, parameters: [queue] } } : {};
 }
 
-/** The search for an id in any sequence must not read all runs of a job type that has none. */
+/** Runs of a sequence have a prefix in their business id. A search for all of them uses that index, and not all runs of the job type. */
 function ofSequences({ like }: Dialect, { businessId }: LooseFilter): Candidates {
   if (!isObject(businessId) || businessId['$like'] !== `${SEQUENCE_PREFIX}*`) return {};
   const { text, parameters } = like('business', `${SEQUENCE_PREFIX}*`);
@@ -116,7 +117,7 @@ function ofChanges({ changeDate }: LooseFilter): Candidates {
   return { keys: changedBetween(fromMs, untilMs || Number.MAX_SAFE_INTEGER) };
 }
 
-/** The row of a moved run begins later than the run. */
+/** Bounds the row's start by the filter's. A run that has moved here has a row that begins later than the run, so the bound is widened. */
 function* ofStart({ startDate }: LooseFilter): Statements<Candidates> {
   const beforeMs = isObject(startDate) ? Date.parse(String(startDate['$lt'])) : Number.NaN;
   if (Number.isNaN(beforeMs)) return {};
@@ -146,7 +147,10 @@ function* countUpTo({ text: select, parameters }: Sql, limit: number): Statement
   return Number(found?.['count']);
 }
 
-/** A queue or a tag also names all its ended runs, so the index of open instances may be shorter. It costs about the smaller number. */
+/**
+ * Whether there are fewer open instances than candidates, since a queue or a tag also selects all its ended runs. Both are counted with a
+ * growing limit, so this costs about as much as the smaller number.
+ */
 function* outnumbersOpenRuns(select: Sql): Statements<boolean> {
   for (let limit = LOOKED_UP_MAX; limit <= COLLECTED_MAX; limit *= LIMIT_GROWTH) {
     const [open, selected] = [yield* countUpTo(OPEN_INSTANCES, limit), yield* countUpTo(select, limit)];
@@ -155,7 +159,7 @@ function* outnumbersOpenRuns(select: Sql): Statements<boolean> {
   return false;
 }
 
-/** A plus keeps SQLite to the index that gives the order. */
+/** The condition for many candidates. The unary plus keeps SQLite on the index that gives the sort order. */
 function* amongMany({ text: select, parameters }: Sql, isLaterPage: boolean): Statements<Sql> {
   const read = isLaterPage ? `${select} LIMIT ${COLLECTED_MAX + 1}` : select;
   const [all = {}] = yield query(`SELECT count(*) AS count, min(c.key) AS first, max(c.key) AS last FROM (${read}) c`, parameters);
@@ -166,7 +170,7 @@ function* amongMany({ text: select, parameters }: Sql, isLaterPage: boolean): St
   return { text: '+x.key BETWEEN ? AND ?', parameters: [Number(all['first']), Number(all['last'])] };
 }
 
-/** The runs of an outage are close in time, so little of an index by time is read. */
+/** Adds the range of the candidates' start times. The runs of one outage are close in time, so little of the index by time is read. */
 function* withTimes(lookup: Sql, condition = lookup): Statements<Sql> {
   const [times = {}] = yield query(
     `SELECT min(x.started) AS first, max(x.started) AS last FROM instance x WHERE ${lookup.text}`,

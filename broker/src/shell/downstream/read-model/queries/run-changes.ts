@@ -1,4 +1,7 @@
-/** Finds runs by the time of their last change. Each source of that time has an index. */
+/**
+ * SQL for watching runs (enqueued jobs) in the history: which runs changed in a period, when the last change was, and which runs were
+ * removed. No single column has a run's last change, so each source of that time is read through its own index.
+ */
 import { JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { HAS_REMOVED_RUNS, POSITION, readNumber, remembered } from '../meta.ts';
@@ -8,10 +11,10 @@ import { query, type Sql } from '../statements.ts';
 import type { Condition, Items } from './grouped-counts.ts';
 import type { PartitionNumbers } from './values.ts';
 
-/** Of one answer. */
+/** Most removed runs in one answer. */
 const REMOVED_RUNS_MAX = 250;
 
-/** Each with the condition of its index. */
+/** The columns that can hold a run's last change, each with the condition of its partial index. */
 const SOURCES = [
   { table: 'instance', key: 'key', time: 'ended', where: 'root IS NULL AND ended IS NOT NULL' },
   { table: 'instance', key: 'key', time: 'ended', where: 'root IS NOT NULL AND ended IS NOT NULL' },

@@ -1,4 +1,7 @@
-/** Where runs are. */
+/**
+ * Maps the fields of runs to the history's SQL. A run is the process instance of an enqueued job, and has no table with all its fields.
+ * They are assembled from its instance `x`, its current job `j`, and its optional row `r` in the table `run`.
+ */
 
 import { runStateWithoutJob } from '../../../../core/engine/state/run-state.ts';
 import { JOB_VERSION_TAG } from '../../../../core/protocol/job-definition.ts';
@@ -15,10 +18,10 @@ const ofIncident = (column: string): string =>
   `CASE WHEN x.incidents > 0 THEN (SELECT min(n.${column}) FROM incident n WHERE n.instance = x.key AND +n.state = 0) END`;
 const INCIDENT = ofIncident('message');
 
-/** Of the row `r` of a run. It has an index. */
+/** Whether the row `r` is a failed run that was not retried. An index covers this condition. */
 export const IS_UNRETRIED_FAILURE = 'r.failed = 1 AND r.retried_as IS NULL';
 
-/** Of the job `o`. */
+/** The run's state as the job `o` stores it, without the flag `LACKS_WORKER` that is added to it. */
 const RUN_STATE = `o.run_state % ${LACKS_WORKER}`;
 export const IS_LACKING_WORKER = `coalesce(o.run_state, 0) >= ${LACKS_WORKER}`;
 const RETRY_DUE = `CASE WHEN j.run_state = ${numberOf('RETRYING')} THEN j.retry_due END`;
@@ -32,16 +35,19 @@ const ofOpenJob = (column: string): string =>
 const STATE_OF_OPEN_RUN = `coalesce(${ofOpenJob(RUN_STATE)},
   CASE WHEN ${INCIDENT} IS NULL THEN ${numberOf(runStateWithoutJob(false))} ELSE ${numberOf(runStateWithoutJob(true))} END)`;
 
-/** The row of a job has only its last phase. A run that restarts has several jobs. */
+/**
+ * When a worker first got the run: from the past phases of its jobs, or else from a job's own row, which has only the last phase. A run
+ * that restarts has several jobs.
+ */
 const FIRST_LEASE = `(SELECT min(coalesce(
     (SELECT p.started FROM job_phase p WHERE p.instance = x.key AND p.job = o.key AND p.phase = ${JOB_PHASES.indexOf('RUNNING')} ORDER BY p.key LIMIT 1),
     CASE WHEN o.deadline IS NOT NULL THEN o.updated END)) FROM job o WHERE o.instance = x.key)`;
 
 const IS_CANCELED = `x.state = 2 AND x.moved_to IS NULL AND coalesce(${ofRun('failed')}, 0) = 0`;
-/** A job keeps its deadline after a thrown error. */
+/** Whether the job was leased last. The deadline alone does not tell, because a job keeps it after a thrown BPMN error. */
 const WAS_LEASED = `j.deadline IS NOT NULL
   AND (j.error_code IS NULL OR (SELECT ${RUN_STATE} FROM job o WHERE o.key = j.key) = ${numberOf('RUNNING')})`;
-/** A job counts its next attempt when one ends. If the run is canceled before that begins, its last lease has the number. */
+/** A job counts its next attempt as soon as one ends. If the run is canceled before that attempt begins, take the last lease's number. */
 const ATTEMPT = `coalesce(CASE WHEN ${IS_CANCELED} AND NOT coalesce(${WAS_LEASED}, FALSE)
   THEN ${attemptOfLastLease('job_phase', 'x.key', 'j.key')} END, j.attempt, 1)`;
 

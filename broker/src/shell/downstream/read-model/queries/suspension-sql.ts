@@ -1,6 +1,6 @@
 /**
- * Derives which instances are suspended. Columns name placeholders, which are filled in for each query: while no
- * instance is suspended, the SQL is the same as without suspensions, and uses the same indexes.
+ * Derives which instances are suspended, since their rows do not store it. The SQL of fields has placeholders such as `:state`, which are
+ * filled in for each query. While no instance is suspended, the SQL is the same as without suspensions, and uses the same indexes.
  */
 
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
@@ -46,7 +46,7 @@ export function isTypeSuspended(type: string, tenant: string): string {
 
 const ANY_QUEUE = `SELECT 1 AS found FROM suspension s WHERE s.instance IS NULL AND s.ended IS NULL AND s.name LIKE '${QUEUE_PREFIX}%' LIMIT 1`;
 
-/** Whether the job `n` is suspended, also with the queue of its run. */
+/** Whether the job `n` is suspended, also through the named queue that it was enqueued in. That is stored like a suspended job type. */
 const WITH_QUEUE = `(:jobIsSuspended OR EXISTS (SELECT 1 FROM run qr JOIN definition qd ON qd.key = n.definition
   WHERE qr.key = n.instance AND ${isTypeSuspended(`('${QUEUE_PREFIX}' || qr.queue)`, 'qd.tenant')}))`;
 
@@ -84,9 +84,9 @@ export function* withSuspensions<T>(
   return next.value;
 }
 
-/** Where the collection of suspensions is. That of an instance which was deleted from the history is left out. */
+/** The SQL of the collection of suspensions. The suspension of an instance that was deleted from the history is left out. */
 export const suspensionSource = {
-  // OUTER: counts drop the joins that are written `LEFT JOIN`.
+  // It says LEFT OUTER JOIN because a count drops unneeded joins that are written `LEFT JOIN`, and this one must stay.
   from: `(SELECT s.*, coalesce(s.ended, i.ended) AS over_at FROM :suspensions s LEFT OUTER JOIN instance i ON i.key = s.instance
     WHERE s.instance IS NULL OR i.key IS NOT NULL) x`,
   key: 'x.key',

@@ -10,7 +10,7 @@ export type Query =
       readonly kind: 'search';
       readonly collection: CollectionName;
       readonly search: Search<CollectionName>;
-      /** Whether large items may be left out, see `PlacedItem`. */
+      /** Whether large items may be left out. The query `items` fetches them once they are known to be on the merged page. */
       readonly defersLarge?: boolean;
     }
   | { readonly kind: 'items'; readonly collection: CollectionName; readonly keys: readonly number[]; readonly fullValues: boolean }

@@ -1,4 +1,8 @@
-/** Conditions of instances and user tasks on their variables. */
+/**
+ * Builds the SQL that selects instances and user tasks by their variables. A variable can be in three places: its own row, a pack (one row
+ * for several variables of an ended instance), or a document (the whole input or result of an enqueued job as one row). A value's "plain"
+ * form is its canonical JSON text.
+ */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { INDEXED_CHARACTERS, indexedPart, wholeValueSql } from '../long-values.ts';
@@ -21,13 +25,13 @@ import {
 import { jsonSql, operandForms } from './json-sql.ts';
 import { invalid } from './values.ts';
 
-/** A variable value with so many matches is looked for instance by instance. */
+/** A value with so many matches is tested instance by instance, and not looked up in the index of values. */
 export const FREQUENT_MATCHES = 100_000;
 /** Fields of filters that have conditions on variables. */
 export const VARIABLE_FIELDS: readonly string[] = ['variables', 'processInstanceVariables', 'localVariables'];
 const NAME = 'variables.value';
 
-/** `owner`: the key whose variables are meant. `column`: which column of the variables has it. */
+/** `owner`: SQL for the key of the instance or scope whose variables are meant. `column`: the variables' column with that key. */
 export function variablesSql(context: FilterContext, owner: string, column: 'instance' | 'scope', filters: unknown): Result[] {
   if (filters === undefined) return [];
   if (!Array.isArray(filters) || !filters.every(isVariableFilter))

@@ -1,4 +1,7 @@
-/** What one transaction adds to the sums over time. */
+/**
+ * Collects what one transaction adds to the history's time series: counters and duration histograms for each minute, by process definition
+ * and job type. `write` adds them to the stored rows.
+ */
 import { binOf } from '../../../../summaries/durations.ts';
 import type { Dialect } from '../dialect.ts';
 import { noteSumsIncomplete } from '../meta.ts';
@@ -30,7 +33,7 @@ export class Additions {
     addTo(this.at(definition, type, toMs), histogram + binOf(toMs - fromMs), 1);
   }
 
-  /** `stepOf`: the step of the row for a time. Default: the shortest. */
+  /** `stepOf`: which of the interval lengths a time's row has, as an index. Default: the shortest, one minute. */
   *write(dialect: Dialect, series: Series, stepOf: (atMs: number) => number = () => 0): Statements<void> {
     const subjects = this.#all();
     const counted = yield* series.of(dialect, subjects);

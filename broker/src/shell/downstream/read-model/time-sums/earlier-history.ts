@@ -1,4 +1,7 @@
-/** Counts the rows of a history that is older than its sums. They do not tell how long jobs waited and ran, so no histogram is made. */
+/**
+ * Fills the time series of a history that was written before they existed, by counting its rows of instances, jobs and incidents. Those
+ * rows do not tell how long jobs waited and ran, so no histograms are made.
+ */
 import { JOB_STATES } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
 import { COMPLETE_SINCE, noteSumsIncomplete, readNumber } from '../meta.ts';
@@ -13,7 +16,7 @@ const ROWS_PER_SLICE = 100_000;
 
 const oneIf = (condition: string): string => `CASE WHEN ${condition} THEN 1 ELSE 0 END`;
 
-/** A move makes the rows of an instance anew, at the time of its arrival. */
+/** 1 unless the row was created when its instance moved here from another partition, where it has been counted already. */
 const IS_NEW = oneIf(
   'NOT EXISTS (SELECT 1 FROM instance i WHERE i.key = x.instance AND i.moved_from IS NOT NULL AND i.started = x.created)',
 );

@@ -1,4 +1,7 @@
-/** A job whose error nobody has caught has an end in its row. It is in the backlog all the same, because its incident brings it back. */
+/**
+ * SQL for which jobs count as open in the history's backlog. A job with an uncaught BPMN error has an end time in its row. It is open all
+ * the same, because resolving its incident offers it again.
+ */
 import { JOB_STATES } from '../collections.ts';
 
 /** SQL that the job `x` is stopped in this way by the incident `c`. */

@@ -1,6 +1,7 @@
 /**
- * The table `time_series`: what sums are kept for. An event counts for its tenant, for its process, and that of a job also for its type
- * in this process. So a query reads few rows however many job types there are, and access rules can select by process.
+ * The table `time_series`, which names the series for which the history keeps sums by time. An event counts in the series of its tenant, in
+ * that of its process and, for a job, in that of its job type within the process. So a query reads few rows however many job types there
+ * are, and access rules can select by process.
  */
 import { type Dialect, isAmong } from '../dialect.ts';
 import { put, query, type SqlValue, type Statements } from '../statements.ts';
@@ -22,7 +23,7 @@ export interface Subject {
 /** The series in which a subject counts. */
 export interface Counted {
   readonly series: readonly number[];
-  /** A limit has refused one. */
+  /** Whether a series is missing because the limit on their number was reached. */
   readonly isIncomplete: boolean;
 }
 
@@ -30,7 +31,7 @@ type Names = readonly [tenant: SqlValue, process: SqlValue, type: SqlValue];
 
 const nameOf = ({ definition, type }: Subject): string => (type === null ? `${definition}` : `${definition} ${type}`);
 
-/** Remembers the table. After a failed transaction, or a deletion of series, take a new one. */
+/** Caches the table. After a failed transaction, or a deletion of series, create a new instance. */
 export class Series {
   #keys: Map<string, number> | undefined;
   readonly #used = new Set<number>();

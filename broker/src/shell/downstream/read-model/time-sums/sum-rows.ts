@@ -1,6 +1,7 @@
 /**
- * The table `time_sum`. A row has the sums of one series in one interval, and each event is in one row of a series: first in that of its
- * minute, later in those of longer steps.
+ * The table `time_sum`, which holds the history's time series. A row has the counters and histograms of one series (a tenant, a process or
+ * a job type) in one interval. An event is in exactly one row of a series: first in that of its minute, and as it ages, in those of longer
+ * intervals. A "step" is one of these interval lengths.
  */
 import { type Columns, type Dialect, isAmong } from '../dialect.ts';
 import { query, type SqlValue, type Statements } from '../statements.ts';
@@ -17,7 +18,7 @@ export const STEPS = [
   { ms: 6 * HOUR_MS, keptMs: 31 * DAY_MS },
 ] as const;
 
-/** The stored numbers of the counters. The two of what is open say by how much that has changed. */
+/** The stored numbers of the counters. `openInstances` and `openJobs` hold the change of the backlog, not its size. */
 export const COUNTERS = {
   startedInstances: 0,
   completedInstances: 1,
@@ -52,7 +53,7 @@ export function stepMsOf(step: number): number {
   return (STEPS[step] ?? STEPS[0]).ms;
 }
 
-/** `step`: a place in {@link STEPS}. */
+/** `step`: an index in {@link STEPS}. */
 export function sumKey(step: number, atMs: number, series: number): number {
   const minute = Math.max(0, Math.min(startOf(atMs, stepMsOf(step)) / MINUTE_MS, MINUTE_KEYS - 1));
   return (step * MINUTE_KEYS + minute) * SERIES_KEYS + series;

@@ -1,6 +1,7 @@
 /**
- * Keeps the sums over time. They are collected in memory and written in the transaction of their records, so a crash neither loses nor
- * repeats an event. Their times are those of the records, so all replicas have the same.
+ * Maintains the history's time series: counts and durations of instances and jobs by interval. Additions are collected in memory and
+ * written in the transaction of their records, so a crash neither loses nor repeats an event. They use the records' times, so all replicas
+ * agree.
  */
 import { type Dialect, isAmong } from '../dialect.ts';
 import { change, query, type Statements } from '../statements.ts';
@@ -18,7 +19,7 @@ export class TimeSums {
   readonly additions = new Additions();
   readonly stopwatches = new Stopwatches(this.additions);
   #series = new Series();
-  /** When instances have left for another partition, by their keys. */
+  /** The times at which instances have moved to another partition, by their keys. */
   readonly #left = new Map<number, number>();
 
   left(instanceKey: number, atMs: number): void {
@@ -30,7 +31,10 @@ export class TimeSums {
     return countEarlierHistory(dialect, this.#series, nowMs);
   }
 
-  /** Takes what has left from the backlog. Must run after the rows of the transaction were written, and before the move ends them. */
+  /**
+   * Subtracts moved instances and their open jobs from the backlog. It must run after the transaction's rows were written, and before the
+   * move marks them as ended.
+   */
   *countLeft(dialect: Dialect): Statements<void> {
     if (this.#left.size === 0) return;
     const keys = JSON.stringify([...this.#left.keys()]);
@@ -49,7 +53,7 @@ export class TimeSums {
     yield* this.additions.write(dialect, this.#series);
   }
 
-  /** Adds some old rows to those of longer steps, and deletes those that have expired. Returns whether there may be more. */
+  /** Merges some old rows into rows of longer intervals, and deletes those that have expired. Returns whether there may be more. */
   *rollUp(dialect: Dialect, nowMs: number): Statements<boolean> {
     const since = keptSince(nowMs);
     const oldest = `SELECT * FROM (SELECT key, sums FROM time_sum WHERE key >= ? AND key < ? ORDER BY key LIMIT ${ROWS_PER_SLICE}) s`;
