@@ -1,4 +1,5 @@
 /** Finds all rows of a root instance and of the instances that it has called. */
+import { elementsOfTree } from '../../state/instance-tree.ts';
 import { ByteWriter } from '../../../protocol/bytes.ts';
 import { type InstanceRows, instanceRows } from '../../../protocol/values/instance-rows.ts';
 import type { ElementInstanceRow } from '../../state/element-instances.ts';
@@ -28,21 +29,8 @@ export function collectRows(state: State, rootKey: number): { readonly rows: Ins
 
 function elementsOf(state: State, rootKey: number): ElementInstanceRow[] | undefined {
   const found: ElementInstanceRow[] = [];
-  for (let keys = [rootKey]; keys.length > 0;) {
-    requireAll(state, keys);
-    const called: number[] = [];
-    // The loop also visits the keys that it appends.
-    for (const key of keys) {
-      const row = state.elements.get(key);
-      if (row === undefined) continue;
-      if (found.push(row) > MOVE_ELEMENTS_MAX || row.callDepth > MOVE_DEPTH_MAX) return undefined;
-      for (const child of state.elements.children(key)) keys.push(child);
-      if (row.calledInstanceKey >= 0) called.push(row.calledInstanceKey);
-      const journal = state.journals.of(row.jobKey);
-      called.push(...journal.calledKeys(), ...journal.endingKeys());
-    }
-    keys = called;
-  }
+  for (const row of elementsOfTree(state, rootKey))
+    if (found.push(row) > MOVE_ELEMENTS_MAX || row.callDepth > MOVE_DEPTH_MAX) return undefined;
   return found.sort((one, other) => one.key - other.key);
 }
 

@@ -1,5 +1,7 @@
 /** Tells schedules what has become of their runs. What waits for a run starts in a step of its own. */
 
+import { isRetrying } from './run-obstacle.ts';
+import { RETRIED } from '../../../protocol/values/journal.ts';
 import { saysGivenBack } from '../../../protocol/legacy-texts.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
 import { scheduleName, scheduleRoutingKey } from '../../../protocol/values/schedule.ts';
@@ -17,6 +19,7 @@ export function noteRunEvents(p: Processing, from: number): void {
     if (record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED') noteEnd(p, record);
     else if (record.valueType === 'INCIDENT') noteIncident(p, record);
     else if (record.valueType === 'JOB') noteAttempt(p, record);
+    else if (record.valueType === 'JOURNAL_ENTRY') noteStep(p, record);
     else if (record.valueType === 'RUN' && record.intent === 'FAILED') noteFailedEnd(p, record);
   }
 }
@@ -54,14 +57,25 @@ function noteFailure(p: Processing, runKey: number, run: BusinessId | undefined)
   draft.save();
 }
 
-/** The error stays with the job, where an erasure finds it. */
 function noteAttempt(p: Processing, { intent, value }: RecordOf<'JOB'>): void {
   const isFailure = intent === 'FAILED' && value.retries > 0 && !saysGivenBack(value.errorMessage);
-  if (!isFailure && intent !== 'COMPLETED' && intent !== 'PARKED') return;
-  const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(value.processInstanceKey));
+  if (isFailure || intent === 'COMPLETED' || intent === 'PARKED' || intent === 'CANCELED')
+    countFailures(p, value.processInstanceKey, isFailure);
+}
+
+function noteStep(p: Processing, { intent, value }: RecordOf<'JOURNAL_ENTRY'>): void {
+  if (intent === 'SETTLED' && value.kind === 'STEP' && value.order > 0)
+    countFailures(p, value.processInstanceKey, value.isFailed && value.value === RETRIED);
+}
+
+/** Counts the failures of a run and its descendants until none is retried. The error stays with the job, where an erasure finds it. */
+function countFailures(p: Processing, instanceKey: number, isFailure: boolean): void {
+  const { schedules, sizes } = p.state;
+  const runKey = sizes.rootOf(instanceKey);
+  const key = schedules.ofRun(runKey);
+  const before = schedules.table.get(key ?? -1)?.value.progress.lastRun.failedAttempts ?? 0;
+  const draft = isFailure || (before > 0 && !isRetrying(p, runKey)) ? ScheduleDraft.of(p, key) : undefined;
   if (draft === undefined) return;
-  const { lastRun } = draft.progress;
-  if (!isFailure && lastRun.failedAttempts === 0) return;
-  draft.progress.lastRun = { ...lastRun, failedAttempts: isFailure ? lastRun.failedAttempts + 1 : 0 };
+  draft.progress.lastRun = { ...draft.progress.lastRun, failedAttempts: isFailure ? before + 1 : 0 };
   draft.save();
 }

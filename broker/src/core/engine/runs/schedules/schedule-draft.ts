@@ -1,4 +1,5 @@
 /** Decides which times of a schedule start, wait or are skipped. */
+import { isRetrying, waitsForWorker } from './run-obstacle.ts';
 import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../../model/time/recurrence.ts';
 import { wireKey } from '../../../protocol/key.ts';
 import { isProblem } from '../../../protocol/problem.ts';
@@ -6,7 +7,7 @@ import { hashOf } from '../../../protocol/routing-key-owner.ts';
 import { type ScheduleProgress, type ScheduleSettings, type ScheduleValue, scheduleProgress } from '../../../protocol/values/schedule.ts';
 import { instanceValue } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
-import { openRun, stateOfRun } from '../open-run.ts';
+import { openRun } from '../open-run.ts';
 import { areSchedulesHeld, mayHaveCopy } from './placement.ts';
 import { startRun } from './start-run.ts';
 import { hasStarted, withSpan } from './started-times.ts';
@@ -229,10 +230,9 @@ export class ScheduleDraft {
   get #holdUp(): 'retry' | 'worker' | undefined {
     const { runKey, lastRun } = this.progress;
     if (!this.#isRunActive) return undefined;
-    const run = openRun(this.#p, runKey);
-    const state = run && stateOfRun(this.#p, run);
-    if (state === 'RETRYING' || lastRun.failedAttempts > 0) return 'retry';
-    return state === 'WAITING' ? 'worker' : undefined;
+    // The count starts anew when an incident is resolved, while other jobs may still be retried.
+    if (lastRun.failedAttempts > 0 || isRetrying(this.#p, runKey)) return 'retry';
+    return openRun(this.#p, runKey) !== undefined && waitsForWorker(this.#p, runKey) ? 'worker' : undefined;
   }
 
   /** The lack of a worker is an outage, so `missed` decides. Returns false if a time is skipped. */

@@ -1,0 +1,29 @@
+/** Says what keeps the run of a schedule from its end. The jobs of the instances that it has called count like its own. */
+import { stepBackoffOf } from '../../journal/step-backoff.ts';
+import type { Processing } from '../../processing/processing.ts';
+import { elementsOfTree } from '../../state/instance-tree.ts';
+import type { JobRow } from '../../state/jobs.ts';
+import { runStateOf } from '../../state/run-state.ts';
+
+/** Whether a job or a step has failed, and has not succeeded since. */
+export function isRetrying(p: Processing, runKey: number): boolean {
+  return jobsOf(p, runKey).some(
+    ([key, job]) =>
+      runStateOf(job) === 'RETRYING' ||
+      (job.state !== 'PARKED' && job.value.attempt > job.value.run.renewedIn) ||
+      stepBackoffOf(p, key).stepDueAt !== -1,
+  );
+}
+
+/** Whether a job waits for a worker, and no worker has another one. */
+export function waitsForWorker(p: Processing, runKey: number): boolean {
+  const states = new Set(jobsOf(p, runKey).map(([, job]) => runStateOf(job)));
+  return states.has('WAITING') && !states.has('RUNNING');
+}
+
+function* jobsOf({ state }: Processing, runKey: number): Generator<readonly [number, JobRow]> {
+  for (const { jobKey } of elementsOfTree(state, runKey)) {
+    const job = state.jobs.get(jobKey);
+    if (job !== undefined) yield [jobKey, job];
+  }
+}

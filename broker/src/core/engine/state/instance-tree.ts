@@ -1,0 +1,23 @@
+/** Walks a process instance together with the instances that it has called. */
+import type { ElementInstanceRow } from './element-instances.ts';
+import type { State } from './state.ts';
+import { requireAll } from './table-rows.ts';
+
+/** Yields callers before the instances that they have called. Those of one depth are paged in together. */
+export function* elementsOfTree(state: State, rootKey: number): Generator<ElementInstanceRow> {
+  for (let keys = [rootKey]; keys.length > 0;) {
+    requireAll(state, keys);
+    const called: number[] = [];
+    // The loop also visits the keys that it appends.
+    for (const key of keys) {
+      const row = state.elements.get(key);
+      if (row === undefined) continue;
+      yield row;
+      for (const child of state.elements.children(key)) keys.push(child);
+      if (row.calledInstanceKey >= 0) called.push(row.calledInstanceKey);
+      const journal = state.journals.of(row.jobKey);
+      called.push(...journal.calledKeys(), ...journal.endingKeys());
+    }
+    keys = called;
+  }
+}
