@@ -38,14 +38,15 @@ export class KeyClaim {
 
   /** Why this job must not begin. Undefined if it may. */
   async conflict(): Promise<string | undefined> {
-    const { jobId, elementInstanceKey, runKey } = ((await this.#store.get(this.#key))?.variables ?? {}) as Owner;
+    const owner = ((await this.#store.get(this.#key))?.variables ?? {}) as Owner;
+    const { jobId, elementInstanceKey } = owner;
     const job = this.#job;
     // A move keeps only the id, and a restart only the keys.
     this.#isOwn = jobId === (job.id ?? job.key) || elementInstanceKey === job.elementInstanceKey;
-    if (jobId === undefined || this.#isOwn || (runKey !== undefined && (await this.#isReleasedBy(runKey)))) return undefined;
+    if (jobId === undefined || this.#isOwn || (await this.#isReleasedBy(owner))) return undefined;
     return (
       `The job ${jobId} has the same key of idempotency, and has begun its steps. A later attempt gets its result. ` +
-      `If that job was canceled, delete the entry '${this.#key}' from the store`
+      `If that job was canceled, let the worker read the history, or delete the entry '${this.#key}' from the store`
     );
   }
 
@@ -59,10 +60,13 @@ export class KeyClaim {
     await this.#store.set(this.#key, { variables: owner });
   }
 
-  /** No worker hears of a run that is canceled while it sleeps. */
-  async #isReleasedBy(runKey: string): Promise<boolean> {
+  /** No worker hears of a job that is canceled while it sleeps. Without an answer, the claim stands. */
+  async #isReleasedBy({ runKey, elementInstanceKey }: Owner): Promise<boolean> {
     const client = this.#scope?.gateway && clients.get(this.#scope.gateway);
-    // Without an answer, the claim stands.
+    if (runKey === undefined) {
+      const tasks = await client?.api.searchElementInstances({ filter: { conditions: { elementInstanceKey } } }).catch(() => undefined);
+      return tasks !== undefined && tasks.items.length > 0 && tasks.items.every(({ state }) => state === 'terminated');
+    }
     const run = await client?.runs.get(runKey).catch(() => undefined);
     if (run === undefined) return false;
     return run.key === this.#job.processInstanceKey || run.state === 'canceled' || (run.state === 'failed' && !run.hasIncident);
