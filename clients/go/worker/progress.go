@@ -50,6 +50,8 @@ func (j *Job) saveProgress(values any) error {
 	if h.loneStep.Load() != nil {
 		inStep = proto.Bool(true)
 	}
+	// A checkpoint keeps the output that the broker has by then.
+	h.output.Load().flush()
 	// One at a time, so that an older checkpoint never overwrites a newer one.
 	h.progress.Lock()
 	defer h.progress.Unlock()

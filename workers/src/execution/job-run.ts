@@ -210,7 +210,16 @@ export class JobRun implements AttemptScope {
     const saved = parseJson(text || '{}') as object;
     if (this.latestRun?.admitCheckpoint() === false) return;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
-    this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec, callbacks: this.callbacks });
+    this.#writer ??= new ProgressWriter({
+      raw: this.#raw,
+      gateway: cluster.gateway,
+      lease,
+      log,
+      stop,
+      codec,
+      callbacks: this.callbacks,
+      output: () => this.#output,
+    });
     this.#writer.write(saved, this.journal?.loneStep !== undefined);
   }
 
@@ -222,7 +231,17 @@ export class JobRun implements AttemptScope {
     if (this.#hasEnded || this.journal?.isParked) return;
     const [{ cluster, lease }, { timing, log, stop }] = [this.#held, this.#worker];
     const { codec, callbacks } = this;
-    this.#output ??= new OutputWriter({ jobKey: this.#raw.key, gateway: cluster.gateway, lease, timing, log, stop, codec, callbacks });
+    this.#output ??= new OutputWriter({
+      jobKey: this.#raw.key,
+      gateway: cluster.gateway,
+      lease,
+      timing,
+      log,
+      stop,
+      codec,
+      callbacks,
+      checkpoint: () => this.#writer?.pending,
+    });
     await this.#output.add(output, run, step);
   }
 

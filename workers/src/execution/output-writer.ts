@@ -32,7 +32,15 @@ export interface Output {
 
 type Queued = Output & Pick<Api.EmittedOutput, 'step' | 'repetition'>;
 
+/** A checkpoint keeps the output that the broker has by then. So it follows the earlier output, and later output waits for it. */
+export interface PendingCheckpoint {
+  /** How many outputs were added before it. */
+  readonly outputs: number;
+  readonly written: Promise<void>;
+}
+
 interface Parts {
+  readonly checkpoint: () => PendingCheckpoint | undefined;
   readonly jobKey: RawJob['key'];
   readonly gateway: Pick<JobGateway, 'emitOutput' | 'sendCommand'>;
   readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire'>;
@@ -86,8 +94,18 @@ export class OutputWriter {
 
   /** Resolves when all that was added so far is stored or dropped. Undefined if it is already. */
   get stored(): Promise<void> | undefined {
-    if (!this.#isSending) return undefined;
-    return new Promise((resolve) => this.#waiting.push({ count: this.#added, resolve }));
+    return this.storedUpTo(this.#added);
+  }
+
+  get added(): number {
+    return this.#added;
+  }
+
+  /** The same for the first outputs. */
+  storedUpTo(count: number): Promise<void> | undefined {
+    if (this.#offset >= count) return undefined;
+    const place = this.#waiting.findLastIndex((waiter) => waiter.count <= count) + 1;
+    return new Promise((resolve) => this.#waiting.splice(place, 0, { count, resolve }));
   }
 
   /** `run`: the call of the handler. */
@@ -126,7 +144,13 @@ export class OutputWriter {
   async #sendAll(): Promise<void> {
     this.#isSending = true;
     while (this.#queue.length > 0) {
-      const batch = this.#takeBatch();
+      const checkpoint = this.#parts.checkpoint();
+      const room = checkpoint === undefined ? BATCH.outputsMax : checkpoint.outputs - this.#offset;
+      if (room <= 0) {
+        await checkpoint?.written;
+        continue;
+      }
+      const batch = this.#takeBatch(Math.min(room, BATCH.outputsMax));
       if (!this.#failure) {
         await this.#send(batch);
         if (this.#offset > 0) await this.#stopIfFailed();
@@ -148,10 +172,9 @@ export class OutputWriter {
     lease.refused(leaseToken);
   }
 
-  #takeBatch(): readonly Queued[] {
+  #takeBatch(countMax: number): readonly Queued[] {
     let [count, bytes] = [0, 0];
-    for (; count < Math.min(this.#queue.length, BATCH.outputsMax) && bytes < BATCH.bytesMax; count++)
-      bytes += this.#queue[count]?.bytes ?? 0;
+    for (; count < Math.min(this.#queue.length, countMax) && bytes < BATCH.bytesMax; count++) bytes += this.#queue[count]?.bytes ?? 0;
     this.#queuedBytes -= bytes;
     return this.#queue.splice(0, count);
   }

@@ -7,6 +7,7 @@ import { type Outcome, outcome } from '../job/outcome.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { afterHandler, type CallbackClock } from './callback-clock.ts';
 import type { Lease } from './lease.ts';
+import type { OutputWriter, PendingCheckpoint } from './output-writer.ts';
 
 /** Longest time to write a checkpoint, in milliseconds. */
 const PROGRESS_MS_MAX = 10_000;
@@ -20,6 +21,8 @@ export interface ProgressParts {
   readonly callbacks?: CallbackClock | undefined;
   /** Cancels the call that is under way. */
   readonly stop: AbortSignal;
+  /** Undefined until the job emits. */
+  readonly output: () => Pick<OutputWriter, 'added' | 'storedUpTo'> | undefined;
 }
 
 /** What takes the place of the handler's outcome if JSON could not hold a checkpoint. */
@@ -31,6 +34,9 @@ export class ProgressWriter {
   readonly #parts: ProgressParts;
   /** Checkpoints that wait for the call under way, merged. Those of a step are kept apart, under `true`. */
   readonly #waiting = new Map<boolean, object>();
+  /** How many outputs precede the latest checkpoint. */
+  #outputs = 0;
+  #pending: PendingCheckpoint | undefined;
   #writing: Promise<void> | undefined;
 
   constructor(parts: ProgressParts) {
@@ -42,7 +48,13 @@ export class ProgressWriter {
     return this.#writing;
   }
 
+  /** The checkpoint whose turn it is. */
+  get pending(): PendingCheckpoint | undefined {
+    return this.#pending;
+  }
+
   write(variables: object, inStep: boolean): void {
+    this.#outputs = this.#parts.output()?.added ?? 0;
     this.#waiting.set(inStep, { ...this.#waiting.get(inStep), ...variables });
     this.#writing ??= this.#writeAll();
   }
@@ -51,11 +63,16 @@ export class ProgressWriter {
     const { raw, log } = this.#parts;
     for (const [inStep, variables] of this.#waiting) {
       this.#waiting.delete(inStep);
+      const [outputs, { promise: written, resolve }] = [this.#outputs, Promise.withResolvers<void>()];
+      this.#pending = { outputs, written };
+      const earlierOutput = this.#parts.output()?.storedUpTo(outputs);
+      if (earlierOutput) await earlierOutput;
       await this.#send(variables, inStep).catch((error: unknown) => {
         log.warn('progress not written', { code: 'worker-progress-failed', jobKey: raw.key, error: messageOf(error) });
       });
+      resolve();
     }
-    this.#writing = undefined;
+    this.#pending = this.#writing = undefined;
   }
 
   async #send(saved: object, inStep: boolean): Promise<void> {

@@ -165,6 +165,8 @@ impl Session {
                 }
                 (std::mem::take(&mut queue.waiting), std::mem::take(&mut queue.callers), queue.in_step)
             };
+            // A checkpoint keeps the output that the broker has by then.
+            claim.flush_output().await;
             let late = |_| Err(format!("expected an answer within {PROGRESS_TIMEOUT:?}, but none came"));
             let written = timeout(PROGRESS_TIMEOUT, self.write_checkpoint(&claim, &members, in_step)).await.unwrap_or_else(late);
             for caller in callers {

@@ -40,6 +40,13 @@ class Checkpoints:
         self._waiting: dict[bool, dict[str, Any]] = {}
         """Those of a step are kept apart, under True."""
         self._writing: asyncio.Task[None] | None = None
+        self._outputs = 0
+        """How many outputs precede the latest checkpoint."""
+        self.pending: tuple[int, asyncio.Event] | None = None
+        """The same for the one whose turn it is, and its end. Later output waits for that.
+
+        A checkpoint keeps the output that the broker has by then.
+        """
 
     def add(self, text: str, *, in_step: bool = False) -> None:
         """Write these variables, a JSON object, after the earlier ones."""
@@ -47,8 +54,11 @@ class Checkpoints:
         self._saved.update(variables)
         if variables:
             self._waiting.setdefault(in_step, {}).update(variables)
+            self._outputs = self._held.output.added if self._held.output else 0
         if self._writing is None or self._writing.done():
+            self._take_turn(self._outputs)
             self._writing = self._held.runner.spawn(self._write())
+            self._writing.add_done_callback(self._end_turn)
 
     def saved(self) -> str:
         """Return the latest value of each name, written or not, as a JSON object."""
@@ -65,12 +75,24 @@ class Checkpoints:
         if self._writing is not None and not self._writing.done():
             await asyncio.wait((self._writing,))
 
+    def _take_turn(self, outputs: int | None) -> None:
+        if self.pending is not None:
+            self.pending[1].set()
+        self.pending = None if outputs is None else (outputs, asyncio.Event())
+
+    def _end_turn(self, writing: asyncio.Task[None]) -> None:
+        if writing is self._writing:
+            self._take_turn(None)
+
     async def _write(self) -> None:
         held = self._held
         # After the lease, another worker may have the job and newer checkpoints.
         while self._waiting and held.runner.now() < held.deadline:
-            in_step, wire = next(iter(self._waiting)), held.wire
-            variables = self._waiting.pop(in_step)
+            variables = self._waiting.pop(in_step := next(iter(self._waiting)))
+            self._take_turn(self._outputs)
+            if held.output is not None:
+                await held.output.stored(self._outputs)
+            wire = held.wire
             is_fenced = bool(wire.jobLeaseToken)
             try:
                 codec = held.codec

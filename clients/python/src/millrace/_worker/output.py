@@ -65,7 +65,7 @@ class Output:
     def __init__(self, held: HeldJob) -> None:
         self._held = held
         self._queue: deque[pb.EmittedOutput] = deque()
-        self._queued_bytes = self._added = self._offset = 0
+        self._queued_bytes = self.added = self._offset = 0
         self._sending: asyncio.Task[None] | None = None
         self._has_advanced = asyncio.Event()
         self._failure = None if held.wire.jobLeaseToken else _NO_OUTPUT
@@ -83,7 +83,7 @@ class Output:
             output.repetition = min(OUTPUT_REPETITION_MAX, self._repetition_of(attempt, step))
             self._queue.append(output)
             self._queued_bytes += output.ByteSize()
-            self._added += 1
+            self.added += 1
             self._sending = self._sending or self._held.runner.spawn(self._send_all())
             is_full = (
                 len(self._queue) >= OUTPUTS_PER_CALL_MAX or self._queued_bytes >= _BATCH_BYTES_MAX
@@ -93,9 +93,9 @@ class Output:
         if self._failure is not None:
             raise NonRetryableError(self._failure)
 
-    async def stored(self) -> None:
-        """Wait until all that was added so far is stored or dropped."""
-        count = self._added
+    async def stored(self, count: int | None = None) -> None:
+        """Wait until so many outputs are stored or dropped. Default: all so far."""
+        count = self.added if count is None else count
         while self._offset < count and self._sending is not None:
             await self._has_advanced.wait()
 
@@ -114,8 +114,9 @@ class Output:
     async def _send_all(self) -> None:
         try:
             while self._queue:
+                room = await self._room()
                 batch, size = list[pb.EmittedOutput](), 0
-                while self._queue and len(batch) < OUTPUTS_PER_CALL_MAX and size < _BATCH_BYTES_MAX:
+                while self._queue and len(batch) < room and size < _BATCH_BYTES_MAX:
                     batch.append(self._queue.popleft())
                     size += batch[-1].ByteSize()
                 self._queued_bytes -= size
@@ -126,6 +127,15 @@ class Output:
         finally:
             self._sending = None
             self._wake()
+
+    async def _room(self) -> int:
+        """Return how many outputs the next call may have. None overtakes a checkpoint."""
+        while (checkpoints := self._held.checkpoints) is not None and checkpoints.pending:
+            outputs, written = checkpoints.pending
+            if outputs > self._offset:
+                return min(OUTPUTS_PER_CALL_MAX, outputs - self._offset)
+            await written.wait()
+        return OUTPUTS_PER_CALL_MAX
 
     def _wake(self) -> None:
         self._has_advanced.set()

@@ -41,6 +41,10 @@ final class Checkpoints {
     lock.lock();
     try {
       var text = json.encode(variables);
+      // A checkpoint keeps the output that the broker has by then.
+      if (job.output != null) {
+        job.output.flush();
+      }
       if (!send(text, isLatest)) {
         return failed("expected to have the job, but it has ended or is lost");
       }
