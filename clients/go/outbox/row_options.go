@@ -52,8 +52,11 @@ func jobOptions(request *millrace.EnqueueRequest) rowOptions {
 		KeepCompletedMs: millis.Optional(job.KeepCompleted), KeepFailedMs: millis.Optional(job.KeepFailed), AtMs: max(0, request.At.UnixMilli()),
 		Tags: request.Tags.Values(), Sequence: request.Sequence, Queue: request.Queue, Format: format.Current,
 	}
-	if job.OnExhausted == millrace.ExhaustedFail {
+	switch job.OnExhausted {
+	case millrace.ExhaustedFail:
 		options.OnExhausted = "fail"
+	case millrace.ExhaustedIncident:
+		options.OnExhausted = "incident"
 	}
 	if request.IfExists != millrace.IfExistsKeep {
 		options.IfExists = request.IfExists
@@ -64,7 +67,7 @@ func jobOptions(request *millrace.EnqueueRequest) rowOptions {
 func checkJob(request *millrace.EnqueueRequest) error {
 	job, tags, room := request.Options, request.Tags.Values(), tagsMax
 	overridesID := slices.Contains(overrides, request.IfExists)
-	if overridesID || job.OnExhausted == millrace.ExhaustedFail || request.Sequence != "" {
+	if overridesID || job.OnExhausted != millrace.ExhaustedIncident || request.Sequence != "" {
 		// No id tells a repeat, so the relay adds a tag.
 		room--
 	}

@@ -181,7 +181,7 @@ function runOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
   // The rule of a definition is for those of its jobs that have an id.
   const ifExists = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
   return {
-    onExhausted: own.onExhausted ?? defaults.onExhausted ?? (own.sequence === undefined ? 'fail' : 'incident'),
+    onExhausted: own.onExhausted ?? defaults.onExhausted,
     // The relay orders the rows that name this option.
     ifExists: ifExists === 'keep' ? undefined : ifExists,
     ...keptTimesOf(own.keep ?? {}, defaults.keep ?? {}),

@@ -103,9 +103,15 @@ export function checkLengths(kind: string, name: string, { id, businessId }: Row
   check('an id', id, ID_LENGTH_MAX);
 }
 
+/** Undefined: the run has the default, or what its worker's definition says. A row of format 0 has no such default. */
+export function onExhaustedOf({ onExhausted, edition }: RowOptions): RowOptions['onExhausted'] {
+  return onExhausted ?? (edition === undefined ? 'incident' : undefined);
+}
+
 /** Whether no id tells a repeat of this job: a failure frees the id, `ifExists` overrides it, and a sequence need not have one. */
-export function isKnownByTag({ onExhausted, ifExists = 'keep', sequence }: RowOptions): boolean {
-  return onExhausted === 'fail' || ifExists !== 'keep' || sequence !== undefined;
+export function isKnownByTag(options: RowOptions): boolean {
+  const { ifExists = 'keep', sequence } = options;
+  return onExhaustedOf(options) !== 'incident' || ifExists !== 'keep' || sequence !== undefined;
 }
 
 function checkRun(options: RowOptions): void {
