@@ -31,6 +31,7 @@ export const chineseRuns = {
   'It waits for the run before it.': '正在等待前一次运行结束。',
   'It waits for a message in its mailbox: {names}.': '正在等待其信箱中的消息：{names}。',
   'Its queue has a limit.': '该队列设有限额。',
+  'Its caller was retried, so this failure no longer counts.': '它的调用方已重试，因此这次失败不再计入。',
   'It was started again as': '已重新启动为',
   'Select all listed runs': '选择列出的所有运行',
   'Select {name}': '选择 {name}',

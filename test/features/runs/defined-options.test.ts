@@ -19,7 +19,7 @@ async function start(defaults: JobDefaults, isInStep = false) {
     const running = broker
       .worker()
       .task(defineJob('pay-out', defaults), (_job, ctx) => (isInStep ? ctx.step('pay', pay) : pay()))
-      .task('caller', (_job, ctx) => ctx.call('pay', { job: 'pay-out' }, {}))
+      .task<Pick<JobDefaults, 'onExhausted'>>('caller', ({ variables }, ctx) => ctx.call('pay', { job: 'pay-out' }, {}, variables))
       .run();
     onTestFinished(async () => void (await running.drain()));
   };
@@ -61,6 +61,20 @@ test('it also applies to a call by name, and to the retries of a canceled and of
     counts.push(calls.count);
   }
   expect(counts).toEqual([2, 4, 6]);
+});
+
+test('it applies to the runs of a schedule, unless that has its own options', async () => {
+  const { broker, client, calls, serve } = await start({ attempts: 2, onExhausted: 'incident' });
+  serve();
+  const seen: unknown[] = [];
+  for (const options of [{}, { attempts: 3, onExhausted: 'fail' } as const]) {
+    await client.schedules.set({ id: 's', job: 'pay-out', cron: '0 0 29 2 *', ...options });
+    await client.schedules.run('s');
+    await broker.advance('1m');
+    const last = (await client.schedules.get('s'))?.lastRun;
+    seen.push([calls.count, last?.state === 'incident' && (last.endedAsFailed ? 'fail' : 'incident')].join());
+  }
+  expect(seen).toEqual(['2,incident', '5,fail']);
 });
 
 test('below their feature level, a command loses its hints and keeps the rest', () => {

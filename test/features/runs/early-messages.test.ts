@@ -1,7 +1,9 @@
 /** Messages that come before their wait, or after the last receive. */
-import type { Client } from '@millrace/client';
+
+import type { Client, EnqueueOptions } from '@millrace/client';
+import { NonRetryable } from '@millrace/worker';
 import { createTestBroker } from '@millrace/worker/testing';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 
 const SUBSCRIPTION = '<extensionElements><zeebe:subscription correlationKey="=id"/></extensionElements>';
 
@@ -91,4 +93,80 @@ test('a run that completes with unread messages counts them, and writes the reco
   expect(await client.runs.get(key)).toMatchObject({ state: 'completed', unreadMessages: 2 });
   const records = await Array.fromAsync(client.followRecords());
   expect(records.filter(({ intent }) => intent === 'UNREAD')).toMatchObject([{ key, valueType: 'RUN' }]);
+});
+
+test('it reaches the later children of what was open, but not those of a younger run', async () => {
+  const { broker, client } = await start();
+  await client.deploy([model('plain', '')]);
+  await using _ = broker
+    .worker()
+    .task<{ id: string; isProcess?: true }>('parent', async ({ variables }, ctx) => {
+      await ctx.sleep('pause', '5m');
+      return await ctx.call('child', variables.isProcess ? { process: 'plain' } : { job: 'order' }, { ...variables, pauseMs: 0 });
+    })
+    .run();
+  const [ofJob, ofProcess] = [await client.enqueue('parent', { id: 'a' }), await client.enqueue('parent', { id: 'b', isProcess: true })];
+  for (const id of ['a', 'b', 'c']) await pay(client, id);
+  await broker.advance('1s');
+  const younger = await client.enqueue('parent', { id: 'c' });
+  await broker.advance('20m');
+  expect([await client.result(ofJob.key), await client.result(younger.key)]).toEqual([{ isPaid: true }, { isPaid: false }]);
+  expect(await client.runs.get(ofProcess.key)).toMatchObject({ state: 'completed' });
+});
+
+describe('a retry', () => {
+  /** The run `id` fails at the steps in `failing`, and gets the message `paid` with `{ amount: 12 }` at its start. */
+  async function startOrders() {
+    const { broker, client } = await start();
+    const failing = new Set<string>();
+    const running = broker
+      .worker({ logFailures: false })
+      .task<{ id: string; hasUndo?: true }>('ship', async ({ variables: { id, hasUndo } }, ctx) => {
+        const step = (name: string, undo?: () => void) =>
+          ctx.step(name, () => (failing.has(name) ? Promise.reject(new NonRetryable(name)) : undefined), { ...(undo && { undo }) });
+        await ctx.sleep('pause', '1m');
+        await step('before', hasUndo && ((): void => {}));
+        const paid = await ctx.waitFor('paid', { correlationKey: id, timeout: '1m' });
+        await step('after');
+        return { paid: paid ?? null };
+      })
+      .task('caller', ({ variables }, ctx) => ctx.call('ship', { job: 'ship' }, variables))
+      .run();
+    onTestFinished(async () => void (await running.drain()));
+    const begin = async (type: string, variables: object, options: EnqueueOptions, ...steps: string[]) => {
+      for (const name of steps) failing.add(name);
+      const { key } = await client.enqueue(type, { id: 'a', ...variables }, options);
+      await pay(client, 'a', { variables: { amount: 12 } });
+      await broker.advance('5m');
+      return async (how: Parameters<typeof client.runs.retry>[1] = {}, ...stillFailing: string[]) => {
+        failing.clear();
+        for (const name of stillFailing) failing.add(name);
+        await client.runs.retry(key, how);
+        await broker.advance('5m');
+        return await client.result(key).catch(() => 'failed');
+      };
+    };
+    return begin;
+  }
+  const [PAID, UNPAID] = [{ paid: { amount: 12 } }, { paid: null }];
+
+  test('gets the message that was buffered for its first run', async () => {
+    const retry = await (await startOrders())('ship', {}, {}, 'before');
+    expect([await retry({}, 'before'), await retry()]).toEqual(['failed', PAID]);
+  });
+
+  test.each(['ship', 'caller'])('of %s gets the message again that was taken before an undo', async (type) => {
+    const retry = await (await startOrders())(type, { hasUndo: true }, {}, 'after');
+    expect([await retry({}, 'after'), await retry()]).toEqual(['failed', PAID]);
+  });
+
+  test('that starts over gets the message of a kept wait again, but not for another correlation key', async () => {
+    const retry = await (await startOrders())('ship', {}, {}, 'after');
+    expect([await retry(), await retry({ ifState: 'completed' }), await retry({ input: { id: 'b' } })]).toEqual([PAID, PAID, UNPAID]);
+  });
+
+  test.each(['fail', 'incident'] as const)('after %s gets it again from an earlier step, but not from the wait', async (onExhausted) => {
+    const retry = await (await startOrders())('ship', {}, { onExhausted }, 'after');
+    expect([await retry({ fromStep: 'before' }), await retry({ fromStep: 'paid' })]).toEqual([PAID, UNPAID]);
+  });
 });

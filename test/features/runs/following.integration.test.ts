@@ -430,6 +430,6 @@ test('through a proxy, a caller follows only what it may read, also to another c
   for (const run of runs.toReversed()) await run.complete();
   for (const reading of [events, all(bo.runs.events(shown.key))]) expect(told(await reading)).toEqual(['n - 1', 'n - 1']);
   expect(await refusals()).toEqual(['NOT_FOUND', 'NOT_FOUND']);
-  await until(() => changes.at(-1)?.state === 'completed');
-  expect(new Set(changes.map(({ key }) => key))).toEqual(new Set([shown.key, moved]));
+  const latest = () => Object.fromEntries(changes.map(({ key, state }) => [key, state]));
+  await expect.poll(latest, { timeout: 30_000 }).toEqual({ [shown.key]: 'removed', [moved]: 'completed' });
 });

@@ -114,17 +114,21 @@ export class WalkCaller {
     return cell;
   }
 
-  /** The options of a repeat do not count. Its input, its id and its sequence do. */
+  /** The options of a repeat do not count. Its id and its sequence do, and another input is refused. */
   async #repeat(draft: Draft): Promise<Cell> {
     const walk = this.#walk;
     const { world } = walk.client;
     const first = world.anyOf(this.#remembered) as Remembered;
     const call = this.#model.isSequence ? first.call : (world.anyOf([first.call, 'replace', 'fail'] as const) as FirstCall);
-    const answer = await this.#enqueue(call, { ...draft, label: first.label }, { requestId: first.requestId, ...LASTING });
+    const isChanged = world.random.integer(2) === 0;
+    const answer = await this.#enqueue(call, isChanged ? draft : { ...draft, label: first.label }, {
+      requestId: first.requestId,
+      ...LASTING,
+    });
     const { cell } = this.#model.call('requestId', draft);
-    const [seen, expected] = [answer, first.answer].map((one) =>
-      isProblem<CallFailure>(one) ? one.problem : `${one.key} ${one.hasActed}`,
-    );
+    const textOf = (one: Answer | CallFailure): string =>
+      isProblem<CallFailure>(one) ? `status ${one.code}` : `${one.key} ${one.hasActed}`;
+    const [seen, expected] = [textOf(answer), isChanged ? `status ${status.INVALID_ARGUMENT}` : textOf(first.answer)];
     walk.expect('request forgotten', `${nameOf(cell)}, as ${first.requestId}`, seen, expected);
     return cell;
   }

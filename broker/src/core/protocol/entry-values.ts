@@ -21,6 +21,24 @@ export function messageNameIn(value: string): string | undefined {
   return quoted && (JSON.parse(quoted) as string);
 }
 
+/** The mailbox of a retry has the messages that the waits of the earlier run took, under names that begin so. */
+export const PUBLISHED_PREFIX = 'millrace:published:';
+
+interface Wait {
+  readonly target: string | null;
+  readonly correlationKey: string | null;
+}
+
+/** The name of such a message. A wait gets it only if its message name and its correlation key are the same again. */
+export function publishedName({ target, correlationKey }: Wait): string {
+  return PUBLISHED_PREFIX + JSON.stringify([target, correlationKey]);
+}
+
+/** The data in a result of {@link messageValue} with this name. */
+export function messageDataIn(value: string, name: string): string {
+  return value.slice(messageValue(name, '').length - 1, -1);
+}
+
 /** Joins at least one JSON text to a list that can be split without parsing. In JSON, a line feed can only be white space. */
 export function joinValues(values: readonly string[]): string {
   return `[${values.map((value) => value.replaceAll('\n', ' ')).join(',\n')}]`;

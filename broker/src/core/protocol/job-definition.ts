@@ -79,3 +79,6 @@ export function jobResource(type: string): { readonly resourceName: string; read
 export function scopeInSequence(processId: string, id: string): string {
   return `${processId}\n${id}`;
 }
+
+/** The variable in which the SDKs carry the context of a trace. */
+export const TRACE_VARIABLE = '_trace';

@@ -79,7 +79,7 @@ function Restarts({ nextKey }: { readonly nextKey: string | null }): JSX.Element
   const { path, query } = address.value;
   const { earlier, stay } = query;
   useEffect(() => {
-    if (nextKey !== null && stay === undefined) go(link(`/runs/${nextKey}`, { earlier: path[1] }), 'replaceState');
+    if (nextKey && stay === undefined) go(link(`/runs/${nextKey}`, { earlier: path[1] }), 'replaceState');
   }, [nextKey, stay]);
   return (
     <>
@@ -88,7 +88,8 @@ function Restarts({ nextKey }: { readonly nextKey: string | null }): JSX.Element
           {t('It has replaced the earlier run')} <a href={link(`/runs/${encodeURIComponent(earlier)}`, { stay: 'true' })}>{earlier}</a>
         </p>
       )}
-      {nextKey !== null && (
+      {nextKey === '' && <p>{t('Its caller was retried, so this failure no longer counts.')}</p>}
+      {nextKey && (
         <p>
           {t('It was started again as')} <a href={`/runs/${nextKey}`}>{nextKey}</a>
         </p>

@@ -11,7 +11,7 @@ import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { startByEvent } from '../bpmn/lifecycle/new-instance.ts';
 import { isConditionTrue } from '../bpmn/lifecycle/subscription-kinds.ts';
-import { answerRepeat } from '../processing/answers.ts';
+import { answerRepeat, refuseChangedRepeat } from '../processing/answers.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { refuseEra } from '../routing/claims.ts';
 import { refuseCreate } from '../routing/membership.ts';
@@ -26,7 +26,8 @@ const STARTS_MAX = 1_000;
 export const conditionalEvaluationCommands: Processors<'CONDITIONAL_EVALUATION'> = { EVALUATE: evaluate };
 
 function evaluate(p: Processing, command: RecordOf<'CONDITIONAL_EVALUATION'>): Rejection | undefined {
-  if (answerRepeat(p, command)) return undefined;
+  const changed = refuseChangedRepeat(p, command);
+  if (changed !== undefined || answerRepeat(p, command)) return changed;
   const elsewhere = redirectRequest(p, command.value.requestId);
   if (elsewhere !== undefined) return elsewhere;
   const refused = refuseEra(p, command.value) ?? (command.value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));

@@ -1,5 +1,6 @@
 /** Opens the call of a job or a process in a journal. `journal/calls.ts` has its end. */
 
+import { TRACE_VARIABLE } from '../../protocol/job-definition.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { runTagProblem } from '../../protocol/tags.ts';
@@ -15,9 +16,6 @@ import { continueJournal } from '../runs/continued-journal.ts';
 import { jobDefinitionWithId, startJob } from '../runs/start-job.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { Entry } from '../state/journals.ts';
-
-/** The variable in which the SDKs carry the context of a trace. */
-const TRACE_VARIABLE = '_trace';
 
 /** Whether a call is of a job type whose definition the gateway must deploy first. */
 export function lacksDefinition({ p, instance: { tenantId } }: ElementContext, call: NewEntry): boolean {
@@ -97,7 +95,8 @@ export function startCalled(
   if (call.jobType === '') startProcess(p, child);
   // The journal's edition decides the form of the child's input, and how its result is read.
   else startJob(p, child, { ...call.jobOptions, edition: p.state.journals.of(entry.jobKey).edition }, { jobId });
-  if (jobId !== '') continueJournal(p, calledInstanceKey, { checkpoint, journal: journal.map((row) => keptEntry.complete(row)) });
+  if (jobId !== '' || journal.length > 0)
+    continueJournal(p, calledInstanceKey, { checkpoint, journal: journal.map((row) => keptEntry.complete(row)) });
   return key;
 }
 

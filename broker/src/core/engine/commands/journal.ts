@@ -9,7 +9,7 @@ import { renewedRetries } from '../jobs/attempt-numbers.ts';
 import { announceJob } from '../jobs/jobs.ts';
 import { journalBytesMax } from '../journal/entries.ts';
 import { addLost, hasLost, withdrawLosers } from '../journal/journal.ts';
-import { deliverMessages, deliverTo, loseRaces, putBack } from '../journal/mailbox.ts';
+import { deliverMessages, deliverPublished, deliverTo, loseRaces, putBack } from '../journal/mailbox.ts';
 import { addMark, markSteps, unmarkStep } from '../journal/marks.ts';
 import { stepBackoffOf } from '../journal/step-backoff.ts';
 import { endStepCheckpoints, endsStep } from '../journal/step-checkpoints.ts';
@@ -228,6 +228,7 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry, know
   }
   entry.dueDate = dueDate;
   p.emitWhole('JOURNAL_ENTRY', 'OPENED', entryKey, entry);
+  if (kind === 'WAIT' && deliverPublished(p, entryKey, entry)) return undefined;
   const { elementId } = instance;
   if (dueDate >= 0) openTimer(context, { targetElementId: elementId, dueDate, entryKey });
   if (kind === 'WAIT')

@@ -6,7 +6,7 @@ import { verdict } from '../../protocol/claim.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { expireMessage, offerToStartEvents, offerToSubscriptions, sendOffer } from '../bpmn/messages/messages.ts';
 import { refuseForFullQueue } from '../bpmn/suspension/full-queues.ts';
-import { answerRepeat, answerStartedInstance, notCorrelatedText } from '../processing/answers.ts';
+import { answerRepeat, answerStartedInstance, notCorrelatedText, refuseChangedRepeat } from '../processing/answers.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { hasStartLock, isDraining, processesStartedBy, refuseMessage, refuseOtherPlace, startsHere } from '../routing/claims.ts';
 import { refuseCreate } from '../routing/membership.ts';
@@ -15,7 +15,8 @@ import { redirectMessage } from '../routing/routing.ts';
 export const messageCorrelationCommands: Processors<'MESSAGE_CORRELATION'> = { CORRELATE: correlate };
 
 function correlate(p: Processing, command: RecordOf<'MESSAGE_CORRELATION'>): Rejection | undefined {
-  if (answerRepeat(p, command)) return undefined;
+  const changed = refuseChangedRepeat(p, command);
+  if (changed !== undefined || answerRepeat(p, command)) return changed;
   const { name, correlationKey, variables, tenantId, claim } = command.value;
   const refused =
     redirectMessage(p, correlationKey) ??

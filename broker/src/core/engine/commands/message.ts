@@ -16,7 +16,7 @@ import {
   waitsForTurn,
 } from '../bpmn/messages/messages.ts';
 import { refuseForFullQueue } from '../bpmn/suspension/full-queues.ts';
-import { answerRepeat } from '../processing/answers.ts';
+import { answerRepeat, refuseChangedRepeat } from '../processing/answers.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing/processing.ts';
 import { refuseMessage } from '../routing/claims.ts';
 import { isEarly, timeToSend } from '../routing/early-messages.ts';
@@ -43,7 +43,8 @@ export const messageBatchCommands: Processors<'MESSAGE_BATCH'> = {
 
 function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undefined {
   const { value } = command;
-  if (answerRepeat(p, command)) return undefined;
+  const changed = refuseChangedRepeat(p, command);
+  if (changed !== undefined || answerRepeat(p, command)) return changed;
   if (value.sourceKey >= 0n) {
     const isKnown = p.state.handledRequests.has(value.sourceKey) || p.state.messages.hasId(value);
     if (!isKnown && forward(p, command, value)) return undefined;

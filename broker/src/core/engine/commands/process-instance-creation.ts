@@ -13,7 +13,7 @@ import { tagProblem } from '../../protocol/tags.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { BUSINESS_ID_MAX, noneStartOf, startProcess } from '../bpmn/lifecycle/new-instance.ts';
 import { startAtElements } from '../bpmn/lifecycle/start.ts';
-import { answerRepeat } from '../processing/answers.ts';
+import { answerRepeat, refuseChangedRepeat } from '../processing/answers.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { setLocal } from '../processing/variables.ts';
 import { refuseEra } from '../routing/claims.ts';
@@ -37,6 +37,8 @@ export const processInstanceCreationCommands: Processors<'PROCESS_INSTANCE_CREAT
 
 function create(p: Processing, command: Command, awaited: boolean): Rejection | undefined {
   const { value } = command;
+  const changed = refuseChangedRepeat(p, command);
+  if (changed !== undefined) return changed;
   const earlier = awaited ? (p.state.requests.find(command) ?? p.state.creations.awaitedBy(value.awaitedBy)) : undefined;
   if (earlier !== undefined) return awaitAgain(p, command, earlier);
   if (value.awaitedBy > 0)

@@ -15,6 +15,7 @@ import { withdrawEntries } from '../journal/journal.ts';
 import { putBack } from '../journal/mailbox.ts';
 import { addMark, dropMarks } from '../journal/marks.ts';
 import { endStepBackoffs } from '../journal/step-backoff.ts';
+import { refuseOtherInput } from '../processing/answers.ts';
 import { bytesProblem } from '../processing/instance-limits.ts';
 import type { Processing, Processor, Processors } from '../processing/processing.ts';
 import { replaceLocal, visibleVariables } from '../processing/variables.ts';
@@ -22,6 +23,7 @@ import { ownsRoutingKey, refuseEra } from '../routing/claims.ts';
 import { redirectMessage } from '../routing/routing.ts';
 import { dropFailedRun, linkRun, sealFailedRun, unsealFailedRun } from '../runs/failed-runs.ts';
 import { retriedJournal } from '../runs/kept-children.ts';
+import { isNamed } from '../runs/kept-entries.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../runs/open-run.ts';
 import { endReferral, hasStayed, refer, referralOf } from '../runs/referrals.ts';
 import { creationWith, findReservation, freeId, isShared, markOver } from '../runs/reserved-ids.ts';
@@ -145,8 +147,9 @@ function send(p: Processing, command: Command): Rejection | undefined {
   if (refused !== undefined) return refused;
   const earlier = p.state.enqueueRequests.findSent(asked);
   if (earlier !== undefined) {
-    p.answer(p.compose('RUN', 'SENT', earlier.key, { isEnqueued: earlier.isEnqueued }));
-    return undefined;
+    const changed = refuseOtherInput(earlier.inputDigest, asked.inputDigest);
+    if (changed === undefined) p.answer(p.compose('RUN', 'SENT', earlier.key, { isEnqueued: earlier.isEnqueued }));
+    return changed;
   }
   const isById = command.key < 0 && asked.businessId !== '';
   if (isById && referralOf(p, asked) !== undefined) return referToHolder(p, asked);
@@ -288,7 +291,11 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   const keyOf = ({ order }: Entry): number => keys.get(order) ?? -1;
   const staying = new Set(kept);
   const dropped = settled.filter((entry) => !staying.has(entry));
-  putBack(p, dropped);
+  // A retry from a wait asks for a new message.
+  putBack(
+    p,
+    dropped.filter((entry) => entry.form === 'RECEIVE' || !isNamed(entry, fromStep)),
+  );
   const keptBefore = ({ openedAfter }: Entry): number => kept.findLastIndex(({ order }) => order <= openedAfter) + 1;
   for (const [key, open] of dropped.length === 0 ? [] : journals.of(jobKey).open())
     if (hasEdition || open.form === 'RECEIVE') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...open, openedAfter: keptBefore(open) });

@@ -9,7 +9,7 @@ import type { Entry } from '../state/journals.ts';
 import type { Settlement } from './entries.ts';
 import { dropMark } from './marks.ts';
 
-/** The value of a mark. That of a child which was undone has only its target. */
+/** The value of a mark. That of a child which was undone has only its target and its messages. */
 export interface KeptChild {
   readonly target?: string;
   readonly jobId?: string;

@@ -1,7 +1,9 @@
 /** Gives the messages of a run to its receives. Without an edition, no worker says that a receive has lost a race, so timing decides that. */
-import { messageNameIn } from '../../protocol/entry-values.ts';
+
+import { messageDataIn, messageNameIn, messageValue, publishedName } from '../../protocol/entry-values.ts';
 import { NO_KEY } from '../../protocol/key.ts';
 import { LOST, RETRIED } from '../../protocol/values/journal.ts';
+import { EARLY_LEVEL } from '../../protocol/values/message.ts';
 import { runView, UNREAD_LEVEL } from '../../protocol/values/run.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
@@ -24,8 +26,36 @@ export function storeMessage(p: Processing, key: number, members: Partial<Entry>
 
 /** Returns the messages that these entries have taken to their places in the mailbox. */
 export function putBack(p: Processing, entries: readonly Entry[]): void {
-  for (const entry of entries)
-    if (entry.takenKey >= 0) storeMessage(p, entry.takenKey, { ...entryOfJob(p, entry.jobKey, entry), value: entry.value });
+  for (const entry of entries) {
+    const value = entry.form === 'RECEIVE' && entry.takenKey >= 0 ? entry.value : publishedMessageOf(p, entry);
+    if (value !== undefined)
+      storeMessage(p, entry.takenKey < 0 ? p.nextKey() : entry.takenKey, { ...entryOfJob(p, entry.jobKey, entry), value });
+  }
+}
+
+/** The published message that a wait has taken, as a mailbox keeps it. Undefined for any other entry. */
+export function publishedMessageOf(p: Processing, entry: Entry): string | undefined {
+  const hasMessage = entry.kind === 'WAIT' && entry.form === 'PLAIN' && !entry.isFailed && entry.value !== '' && entry.target !== '';
+  return hasMessage && p.state.partition.level >= EARLY_LEVEL ? messageValue(publishedName(entry), entry.value) : undefined;
+}
+
+/** Settles a wait with the message that it took before its run was retried. Returns false if the mailbox has none. */
+export function deliverPublished(p: Processing, key: number, wait: Entry): boolean {
+  const { journals } = p.state;
+  const mailbox = journals.mailboxOf(wait.processInstanceKey);
+  if (mailbox.size === 0) return false;
+  const takenKey = mailbox.first([publishedName(wait)]) ?? -1;
+  const message = journals.entries.get(takenKey)?.value;
+  if (message !== undefined) settleWith(p, key, wait, takenKey, messageDataIn(message.value, message.name));
+  return message !== undefined;
+}
+
+/** The message `takenKey`, if there is one, stays in the mailbox if the journal has no room for it. */
+function settleWith(p: Processing, key: number, entry: Entry, takenKey: number, value: string): void {
+  const message = p.state.journals.entries.get(takenKey)?.value;
+  const isTaken = message !== undefined && overflowOf(p, entry, { value }) === undefined;
+  if (isTaken) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', takenKey, { ...message, value: '', keptValue: '' });
+  settleEntry(p, key, { ...entry, messageNames: [], takenKey: isTaken ? takenKey : -1 }, { value });
 }
 
 /** `isIdle`: the handler knows all results, and still waits. So no race can have ended. It has acted on the first `known` results. */
@@ -44,10 +74,7 @@ export function deliverTo(p: Processing, key: number, receive: Entry, isIdle: bo
   const message = journals.entries.get(takenKey)?.value;
   const mayHaveLost = (): boolean => !isIdle && (winnerOver(p, receive) !== undefined || hasRival(p, receive, known));
   if (message === undefined ? !receive.isOverdue : mayHaveLost()) return false;
-  const settlement = { value: message?.value ?? '' };
-  const isTaken = message !== undefined && overflowOf(p, receive, settlement) === undefined;
-  if (isTaken) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', takenKey, { ...message, value: '', keptValue: '' });
-  settleEntry(p, key, { ...receive, messageNames: [], takenKey: isTaken ? takenKey : -1 }, settlement);
+  settleWith(p, key, receive, takenKey, message?.value ?? '');
   return true;
 }
 

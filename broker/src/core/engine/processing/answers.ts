@@ -3,10 +3,28 @@
  * message, and to repeated requests.
  */
 import { wireKey } from '../../protocol/key.ts';
-import type { RecordOf } from '../../protocol/record.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { RequestRecord } from '../state/requests.ts';
 import type { Processing } from './processing.ts';
+
+/** Refuses a command whose request id has come before with another input. */
+export function refuseChangedRepeat(p: Processing, command: RequestRecord): Rejection | undefined {
+  const { inputDigest } = command.value;
+  return inputDigest === '' ? undefined : refuseOtherInput(p.state.requests.find(command)?.value.inputDigest, inputDigest);
+}
+
+/**
+ * Compares two digests of inputs. A value that only one of the calls has sealed or offloaded may be the same, so such inputs are not
+ * compared. `effect` says what the first call has done.
+ */
+export function refuseOtherInput(first: string | undefined, later: string, effect = 'was first used'): Rejection | undefined {
+  if (!first || first === later || first.split(':')[0] !== later.split(':')[0]) return undefined;
+  return rejection(
+    'INVALID_ARGUMENT',
+    `Expected the input with which this request id ${effect}, but it differs: use a new request id for another call`,
+  );
+}
 
 /**
  * Answers a command whose request id has come before, and returns true. Nothing is written. The
@@ -32,7 +50,7 @@ export function answerRepeat(p: Processing, command: RequestRecord): boolean {
 export function answerCorrelation(p: Processing, taken: Value<'MESSAGE_SUBSCRIPTION'>): void {
   const awaited = takeAwaited(p, taken.messageKey);
   if (awaited === undefined) return;
-  const value = correlationOf(taken, awaited.correlationId);
+  const value = correlationOf(taken, awaited.request);
   p.answerTo(awaited.requestId, p.emit('MESSAGE_CORRELATION', 'CORRELATED', taken.messageKey, value));
 }
 
@@ -40,7 +58,7 @@ export function answerCorrelation(p: Processing, taken: Value<'MESSAGE_SUBSCRIPT
 export function refuseCorrelation(p: Processing, refused: Value<'MESSAGE_SUBSCRIPTION'>): void {
   const awaited = takeAwaited(p, refused.messageKey);
   if (awaited === undefined) return;
-  const value = correlationOf(refused, awaited.correlationId);
+  const value = correlationOf(refused, awaited.request);
   const event = p.emit('MESSAGE_CORRELATION', 'NOT_CORRELATED', refused.messageKey, value);
   const rejectionReason = notCorrelatedText(refused.messageName, refused.correlationKey);
   p.answerTo(awaited.requestId, { ...event, recordType: 'COMMAND_REJECTION', rejectionType: 'NOT_FOUND', rejectionReason });
@@ -50,12 +68,14 @@ export function refuseCorrelation(p: Processing, refused: Value<'MESSAGE_SUBSCRI
  * Finds the caller that waits for a message, and the id of its request. Undefined when there is
  * neither.
  */
-function takeAwaited(p: Processing, messageKey: number): { readonly requestId: number; readonly correlationId: string } | undefined {
+function takeAwaited(p: Processing, messageKey: number): { readonly requestId: number; readonly request: ClientRequest } | undefined {
   const requestId = p.awaited.get(messageKey)?.requestId ?? 0;
-  const correlationId = p.state.requests.correlatingRequestId(messageKey);
+  const { requestId: id = '', inputDigest = '' } = p.state.requests.correlating(messageKey) ?? {};
   p.awaited.delete(messageKey);
-  return requestId === 0 && correlationId === '' ? undefined : { requestId, correlationId };
+  return requestId === 0 && id === '' ? undefined : { requestId, request: { requestId: id, inputDigest } };
 }
+
+type ClientRequest = Pick<Value<'MESSAGE_CORRELATION'>, 'requestId' | 'inputDigest'>;
 
 /** The text of the rejection when nothing waits for a message. */
 export function notCorrelatedText(name: string, correlationKey: string): string {
@@ -68,7 +88,7 @@ export function answerStartedInstance(p: Processing, value: Value<'MESSAGE_CORRE
   p.answer(p.emit('MESSAGE_CORRELATION', 'CORRELATED', value.messageKey, started));
 }
 
-function correlationOf(value: Value<'MESSAGE_SUBSCRIPTION'>, requestId: string): Partial<Value<'MESSAGE_CORRELATION'>> {
+function correlationOf(value: Value<'MESSAGE_SUBSCRIPTION'>, request: ClientRequest): Partial<Value<'MESSAGE_CORRELATION'>> {
   const { messageName: name, correlationKey, variables, tenantId, messageKey, processInstanceKey } = value;
-  return { name, correlationKey, variables, tenantId, messageKey, processInstanceKey, requestId };
+  return { name, correlationKey, variables, tenantId, messageKey, processInstanceKey, ...request };
 }

@@ -6,7 +6,6 @@ import { wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { EARLY_LEVEL, EARLY_MS } from '../../protocol/values/message.ts';
 import type { Processing } from '../processing/processing.ts';
-import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { MessageRow } from '../state/messages.ts';
 
 type Message = Value<'MESSAGE'>;
@@ -16,12 +15,6 @@ const SENT_START = /^\{"startedAt":(\d{1,15})\}$/;
 
 export function isEarly({ openAt }: Message): boolean {
   return openAt >= 0;
-}
-
-/** When the instance of an element began. */
-export function startOf({ state }: Processing, { processInstanceKey, jobKey }: ElementInstanceRow): number {
-  if (state.partition.level < EARLY_LEVEL) return 0;
-  return state.elements.get(processInstanceKey)?.startedAt || Math.max(0, state.jobs.get(jobKey)?.value.enqueuedAt ?? 0);
 }
 
 /** The members with which the request to open a subscription tells when its instance began. */

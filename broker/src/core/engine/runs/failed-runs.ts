@@ -45,8 +45,8 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
   const { failedRunKeepMs = KEEP_MS_DEFAULT, partition } = p.config;
   const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, wasCutOff, run: own } = run.job.value;
-  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, edition, unsetOptions } = own;
-  const keeps = { keepIdMs, keepCompletedMs, keepFailedMs, edition, unsetOptions };
+  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, edition, unsetOptions, firstEnqueuedAt } = own;
+  const keeps = { keepIdMs, keepCompletedMs, keepFailedMs, edition, unsetOptions, firstEnqueuedAt };
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
   const id = { tenantId, bpmnProcessId, businessId: view.businessId, idInSequence: view.idInSequence };
   // Runs with one id can overlap, and then the later one may have failed first.

@@ -2,6 +2,7 @@
  * A child that has failed cannot be retried, but its caller can. So the caller keeps the child's journal and idempotency key in a mark
  * KEPT_CHILD until its handler moves on, and the call that runs again takes them over.
  */
+
 import { documentOfVariables } from '../../protocol/document.ts';
 import { jobIdOf } from '../../protocol/job-id.ts';
 import { callOfKeptChild, outcomeMarks } from '../../protocol/kept-child.ts';
@@ -10,6 +11,7 @@ import { utf8Length } from '../../protocol/text-encoding.ts';
 import { CUT_OFF, journalEntry } from '../../protocol/values/journal.ts';
 import { awaitingEntry } from '../journal/calls.ts';
 import { type KeptChild, nameOfChild } from '../journal/kept-child-marks.ts';
+import { publishedMessageOf } from '../journal/mailbox.ts';
 import { addMark, dropMark, needsUndo } from '../journal/marks.ts';
 import { endStepCheckpoints } from '../journal/step-checkpoints.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -59,7 +61,7 @@ export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: numb
   const isUndone = needsUndo(p, jobKey);
   const jobId = jobIdOf(p.config.partition, jobKey, job);
   const least: KeptChild = { target: job.bpmnProcessId, ...(!isUndone && { jobId }) };
-  const whole = JSON.stringify(isUndone ? least : { ...least, ...progressOf(p, jobKey, job) });
+  const whole = JSON.stringify({ ...least, ...(isUndone ? messagesOf(p, jobKey) : progressOf(p, jobKey, job)) });
   const value = keptChildBytes + utf8Length(whole) <= JOURNAL_BYTES_MAX ? whole : JSON.stringify(least);
   addMark(p, call.jobKey, { form: 'KEPT_CHILD', name: nameOfChild(p, call), value });
 }
@@ -110,6 +112,15 @@ function keepOutcomes(p: Processing, { jobKey, fanOutNumber }: Entry): void {
   }
 }
 
+/** A child that starts afresh gets its published messages again. */
+function messagesOf(p: Processing, jobKey: number): KeptChild {
+  const values = p.state.journals
+    .of(jobKey)
+    .settledAfter(0)
+    .flatMap((entry) => publishedMessageOf(p, entry) ?? []);
+  return values.length === 0 ? {} : { journal: values.map((value) => ({ form: 'MESSAGE', value })) };
+}
+
 function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptChild {
   const { journals, variables } = p.state;
   const journal = journals.of(jobKey);
@@ -120,7 +131,9 @@ function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptCh
   const rows = [...kept, ...marks].map((row) => {
     const { kind, form, name, occurrence, isFailed, failureType, failureMessage, failureCode } = row;
     const value = form === 'FAN_OUT' ? packOutcomes(journals, row) : row.value;
-    return { kind, form, name, occurrence, value: value ?? '', ...(isFailed && { isFailed, failureType, failureMessage, failureCode }) };
+    const failure = isFailed && { isFailed, failureType, failureMessage, failureCode };
+    const awaited = kind === 'WAIT' && form === 'PLAIN' && { target: row.target, correlationKey: row.correlationKey };
+    return { kind, form, name, occurrence, value: value ?? '', ...failure, ...awaited };
   });
   const cutOff = mayBeInStep(p, jobKey) ? [CUT_OFF] : [];
   if (rows.some(({ form, value }) => form === 'FAN_OUT' && value === '')) return {};

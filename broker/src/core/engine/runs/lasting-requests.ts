@@ -3,6 +3,7 @@
  * id, the sequence or else the request id, and follows that routing key when partitions are added or removed. The answer to a
  * forwarded command stays where it was given, and its referral lasts as long.
  */
+
 import { verdict } from '../../protocol/claim.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { messageHash } from '../../protocol/partition-of-message.ts';
@@ -11,6 +12,7 @@ import { hashed } from '../../protocol/routing-key-owner.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
 import { type FirstAnswer, firstAnswer } from '../../protocol/values/lasting-request.ts';
+import { refuseOtherInput } from '../processing/answers.ts';
 import type { Processing, Processor, Processors } from '../processing/processing.ts';
 import { refuseEra } from '../routing/claims.ts';
 import { redirectMessage } from '../routing/routing.ts';
@@ -31,7 +33,7 @@ export const lastingRequestCommands: Processors<'LASTING_REQUEST'> = {
 export function enqueueOnce(p: Processing, command: Creation, enqueue: Processor<'PROCESS_INSTANCE_CREATION'>): Rejection | undefined {
   const { lastingDigest: digest, inputDigest, tenantId, businessId, requestId } = command.value;
   const first = p.state.lastingRequests.find(digest);
-  if (first !== undefined) return refuseOtherInput(first, inputDigest) ?? answerAgain(p, first);
+  if (first !== undefined) return refuseOtherInput(first.inputDigest, inputDigest, `has got run ${first.runKey}`) ?? answerAgain(p, first);
   const routingKey = businessId || requestId;
   // With a referral, the command goes on to be refused as held elsewhere.
   if (command.value.claim === 'IF_KNOWN' && p.state.lastingRequests.find(requestId) === undefined)
@@ -60,16 +62,6 @@ export function answeredRun({ intent, key, value }: Creation, partition: number)
     isRepeated: intent === 'JOINED' && value.processInstanceKey < 0,
     isStopped: value.isStopped,
   };
-}
-
-/** A value that only one of the calls has sealed or offloaded may be the same, so such inputs are not compared. */
-function refuseOtherInput(first: FirstAnswer, inputDigest: string): Rejection | undefined {
-  const [places, firstPlaces] = [inputDigest, first.inputDigest].map((digest) => digest.split(':')[0]);
-  if (inputDigest === first.inputDigest || places !== firstPlaces) return undefined;
-  return rejection(
-    'INVALID_ARGUMENT',
-    `Expected the input with which this request id has got run ${first.runKey}, but it differs: use a new request id for another call`,
-  );
 }
 
 function answerAgain(p: Processing, { runKey, isRepeated, isStopped }: FirstAnswer): undefined {

@@ -63,8 +63,8 @@ function accept(p: Processing, asked: Asked, key: number, isEnqueued: boolean): 
       'INVALID_ARGUMENT',
       `Expected a message of at most ${bytesMax} bytes, but it is larger: keep large data outside of it`,
     );
-  const { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId } = asked;
-  p.answer(p.emit('RUN', 'SENT', key, { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId, isEnqueued }));
+  const { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId, inputDigest } = asked;
+  p.answer(p.emit('RUN', 'SENT', key, { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId, inputDigest, isEnqueued }));
   return value;
 }
 
@@ -158,6 +158,7 @@ function startSuccessor(p: Processing, before: Value<'PROCESS_INSTANCE_CREATION'
     delayMs: 0,
     debounceMs: 0,
     atMs: -1,
+    firstEnqueuedAt: -1,
   } as const;
   const created = start(p, { ...creationWith(before), variables, tags: before.tags, enqueued }, sequenceOfId(p, before).length > 0);
   return isProblem<Rejection>(created) ? undefined : openRun(p, created.value.processInstanceKey);

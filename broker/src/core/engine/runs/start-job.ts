@@ -121,6 +121,7 @@ export function runOptionsOf(options: JobOptions, id: string): RunOptions {
     failsWhenExhausted,
     edition: options.edition,
     unsetOptions: options.unsetOptions,
+    firstEnqueuedAt: options.firstEnqueuedAt,
     keepIdMs,
     keepCompletedMs,
     keepFailedMs,

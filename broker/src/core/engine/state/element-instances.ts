@@ -70,7 +70,7 @@ export interface ElementInstanceRow {
   readonly correlationLock: string;
   /** The native user task of this element; -1 for none. */
   readonly userTaskKey: number;
-  /** Of a process that is no run: milliseconds since 1970. 0 otherwise, and for one from before early messages. */
+  /** Of a process that is called or is no run: see `instance-start.ts`. 0 otherwise, and for one from before early messages. */
   readonly startedAt: number;
 }
 

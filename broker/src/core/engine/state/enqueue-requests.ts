@@ -18,6 +18,8 @@ export interface EnqueueRequestRow {
   readonly atMs: number;
   /** The key of the instance of each part, from the first; -1 for one that has not come. */
   readonly keys: readonly number[];
+  /** Only of a SEND, from feature level 6 on. */
+  readonly inputDigest?: string;
 }
 
 export class EnqueueRequests {
@@ -35,16 +37,20 @@ export class EnqueueRequests {
   }
 
   /** What an earlier SEND with the same request id and the same reference to a run has done. */
-  findSent(value: Value<'RUN'>): { readonly key: number; readonly isEnqueued: boolean } | undefined {
-    const [key, startedKey] = value.requestId === '' ? [] : (this.table.get(nameOfSend(value))?.keys ?? []);
-    return key === undefined ? undefined : { key, isEnqueued: startedKey !== undefined };
+  findSent(
+    value: Value<'RUN'>,
+  ): { readonly key: number; readonly isEnqueued: boolean; readonly inputDigest?: string | undefined } | undefined {
+    const row = value.requestId === '' ? undefined : this.table.get(nameOfSend(value));
+    const [key, startedKey] = row?.keys ?? [];
+    return key === undefined ? undefined : { key, isEnqueued: startedKey !== undefined, inputDigest: row?.inputDigest };
   }
 
   /** Its row has the run that has got the message, and then the one that it has started. */
   rememberSent({ key, value, timestampMs: atMs }: RecordOf<'RUN'>): void {
     if (value.requestId === '') return;
     this.byAge.expireFew(atMs);
-    this.table.put(nameOfSend(value), { atMs, keys: value.isEnqueued ? [key, key] : [key] });
+    const { isEnqueued, inputDigest } = value;
+    this.table.put(nameOfSend(value), { atMs, keys: isEnqueued ? [key, key] : [key], ...(inputDigest !== '' && { inputDigest }) });
   }
 
   remember({ value, timestampMs: atMs }: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {

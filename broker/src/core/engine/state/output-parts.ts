@@ -40,6 +40,14 @@ export function withParts(
   return { parts, lastPart, items };
 }
 
+/** The parts of the output that a retry has taken along, so that a further retry can discard them. */
+export function copiedParts(jobKey: number, items: readonly OutputItem[]): readonly OutputPart[] {
+  const closed = new Map(items.filter(({ closedBy }) => closedBy !== OPEN).map((item) => [item.part, item]));
+  return [...closed.values()]
+    .slice(-PARTS_MAX.closed)
+    .map(({ step, execution, part, closedBy }) => ({ jobKey, step: hashOf(step), execution, number: part, closedBy }));
+}
+
 /** The handler begins again behind the last entry of its journal. */
 export function discardOpenParts(state: State, jobKey: number, job: Job): void {
   changeParts(state, jobKey, job, (part) => (part.closedBy === OPEN ? 'discarded' : part));

@@ -70,13 +70,10 @@ export class Requests {
     return this.creates.get(nameOfCreate(tenantId, requestId));
   }
 
-  /**
-   * The request id of a message that a client correlates and that nobody has taken yet; empty when
-   * there is none.
-   */
-  correlatingRequestId(messageKey: number): string {
+  /** The request of a message that a client correlates and that nobody has taken yet. */
+  correlating(messageKey: number): RequestRow['value'] | undefined {
     const name = this.#correlating.first(messageKey);
-    return name === undefined ? '' : (this.table.get(name)?.value.requestId ?? '');
+    return name === undefined ? undefined : this.table.get(name)?.value;
   }
 
   /**

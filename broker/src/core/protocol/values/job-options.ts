@@ -52,6 +52,8 @@ export const jobOptions = shape({
   /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
   inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: enumValue(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
   unsetOptions: hintSince(6, int()),
+  /** Of a retry: when the first of its runs was enqueued. It gets the early messages since then. */
+  firstEnqueuedAt: hintSince(6, int(-1)),
 });
 
 /** The options that the job of a run keeps, so that they move and are paged out with it. */
@@ -75,6 +77,7 @@ export const runOptions = shape({
   edition: since(5, int()),
   /** Of the command FAIL: those that the worker's definition sets, with the values here and in the backoff of the job. */
   unsetOptions: hintSince(6, int()),
+  firstEnqueuedAt: since(6, int(-1)),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
@@ -99,7 +102,8 @@ export function hasRunDefaults(
     options.keepIdMs === defaults.keepIdMs &&
     options.queue === '' &&
     options.keepCompletedMs < 0 &&
-    options.keepFailedMs < 0
+    options.keepFailedMs < 0 &&
+    options.firstEnqueuedAt < 0
   );
 }
 

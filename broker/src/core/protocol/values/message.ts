@@ -1,6 +1,6 @@
 /** Records of messages and of the subscriptions that wait for them. */
 
-import { bytes, definitionKey, documentText, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
+import { bytes, definitionKey, documentText, flag, hintSince, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { firstAnswer } from './lasting-request.ts';
@@ -39,6 +39,8 @@ export const message = valueType({
     onlyProcessId: since(2, text()),
     /** Of an early message: until something takes it, it waits for the instances that were open at this time. In PUBLISH, 0 is now. */
     openAt: since(EARLY_LEVEL, int(-1)),
+    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    inputDigest: hintSince(6, text()),
   },
 });
 
@@ -64,6 +66,8 @@ export const messageCorrelation = valueType({
     processInstanceKey: remoteKey(),
     requestId: text(),
     ...claimFields,
+    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    inputDigest: hintSince(6, text()),
   },
 });
 

@@ -144,7 +144,7 @@ export const processInstanceCreation = valueType({
     lastingDigest: since(5, text()),
     /** Of the ENQUEUE of a retry: the output that its run begins with. Finished steps do not emit again. */
     output: since(5, list(outputItem)),
-    /** With `lastingDigest`: see the field of the first answer. */
+    /** Of a create with `requestId`, and with `lastingDigest`: see the field of the first answer. */
     inputDigest: hintSince(6, text()),
   },
 });

@@ -9,15 +9,23 @@ import { scopes } from './schedule.ts';
 export const PARTS_LEVEL = 6;
 export const SWEEP_LEVEL = 6;
 
+/** As `closedBy`: a replay would emit the part again. */
+export const OPEN = 0;
+
 /** An item without a name is no output: it discards its `part`. */
-export const outputItem = shape({ name: text(), data: longText(), step: text(), execution: int(), part: since(PARTS_LEVEL, int()) });
+export const outputItem = shape({
+  name: text(),
+  data: longText(),
+  step: text(),
+  execution: int(),
+  part: since(PARTS_LEVEL, int()),
+  /** Only while a retry takes the item along: that of its part. */
+  closedBy: since(PARTS_LEVEL, int(OPEN)),
+});
 export type OutputItem = FieldValue<typeof outputItem>;
 
 export const discardOf = (part: number): OutputItem => outputItem.complete({ part });
 export const isDiscard = ({ name }: OutputItem): boolean => name === '';
-
-/** As `closedBy`: a replay would emit the part again. */
-export const OPEN = 0;
 
 /** See `engine/state/output-parts.ts`. `step` is the hash of its name, and `closedBy` that of the entry because of which a replay skips it. */
 const outputPart = shape({ jobKey: key(), step: int(), execution: int(), number: int(), closedBy: int(OPEN) });

@@ -7,6 +7,7 @@ import {
   type Field,
   type FieldValue,
   flag,
+  hintSince,
   int,
   key,
   list,
@@ -157,5 +158,7 @@ export const run = valueType({
     retryOf: since(5, remoteKey()),
     /** Of the answer to GET. */
     reports: since(5, runReports),
+    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    inputDigest: hintSince(6, text()),
   },
 });

@@ -3,7 +3,7 @@
  * and compensation.
  */
 
-import { definitionKey, documentText, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
+import { definitionKey, documentText, flag, hintSince, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 
@@ -121,6 +121,8 @@ export const conditionalEvaluation = valueType({
     requestId: text(),
     startedProcessInstances: list(shape({ processDefinitionKey: definitionKey(), processInstanceKey: key() })),
     ...claimFields,
+    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    inputDigest: hintSince(6, text()),
   },
 });
 

@@ -37,7 +37,7 @@ export const HAS_RUNS = 'has-runs';
 export const HAS_RUN_DOCUMENTS = 'has-run-documents';
 /** There from the upgrade that adds the column of `projection/run-states.ts`. */
 export const HAS_RUN_STATES = 'has-run-states';
-/** There from the upgrade that adds the table of `projection/removed-runs.ts`. */
+/** There from the upgrade that adds the table of `removed-runs.ts`, and the column for expired output. */
 export const HAS_REMOVED_RUNS = 'has-removed-runs';
 /** There from an erasure until the history is in new files. */
 export const NEEDS_REWRITE = 'needs-rewrite';

@@ -420,7 +420,7 @@ export interface Statistics {
     readonly about: Readonly<Record<never, never>>;
     readonly item: { readonly partition: number; readonly timeMs: number; readonly position: number; readonly removedAt?: number };
   };
-  /** The next runs of one partition that were deleted or replaced by their retry, behind a position and a key, in that order. */
+  /** The next runs of one partition that have left the lists, behind a position and a key, in that order. */
   readonly removedRuns: {
     readonly about: {
       readonly definitions: Pick<Filter<'runs'>, 'tenantId' | 'processDefinitionId'>;
@@ -430,6 +430,8 @@ export interface Statistics {
     };
     readonly item: Readonly<Record<'counter' | 'position' | 'startMs', number> & Record<'processDefinitionId' | 'tenantId', string>>;
   };
+  /** One item if the instance with this counter in its key had output, which has expired. */
+  readonly expiredOutput: { readonly about: { readonly counter: number }; readonly item: { readonly counter: number } };
   /** The instances that were items of some batch operations, or whose incidents were. */
   readonly batchInstances: {
     readonly about: { readonly batchOperationKey: Condition<string> };

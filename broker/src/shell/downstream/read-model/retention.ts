@@ -2,12 +2,14 @@
  * Deletes old process instances. An instance is deleted together with all that it called, and only
  * when the one that nobody called has ended.
  */
+
 import { RUN_KEEP_MS_MIN } from '../../../core/protocol/values/job-options.ts';
 import { type Dialect, isAmong } from './dialect.ts';
 import { releaseLongValues } from './long-values.ts';
-import { COMPLETE_SINCE, readNumber, remember, remembered } from './meta.ts';
+import { COMPLETE_SINCE, HAS_REMOVED_RUNS, POSITION, readNumber, remember, remembered } from './meta.ts';
 import { RELEASES_KEPT_MS } from './object-releases.ts';
 import type { OpenSize } from './open-size.ts';
+import { OUTDATED_NOTES, removalNote } from './removed-runs.ts';
 import { TABLES_OF_INSTANCE } from './schema.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from './statements.ts';
 import { deletePacks, hasPacks } from './variable-packs.ts';
@@ -34,6 +36,8 @@ const FAILURES_PER_SLICE = 1000;
 const BATCH_ITEMS_PER_SLICE = 1000;
 /** Ends of references to objects, the same. */
 const RELEASES_PER_SLICE = 1000;
+/** Notes of removed runs, the same. */
+const NOTES_PER_SLICE = 1000;
 
 /**
  * Deletes some of what is too old or too much, in one transaction. Returns whether there may be more: then
@@ -56,11 +60,20 @@ export function* deleteSlice(
   const hasEvaluations = yield* deleteEvaluations(dialect, until);
   yield change('DELETE FROM deed WHERE at < ?', [nowMs - keepMs]);
   const hasBatches = yield* deleteBatchItems(dialect, nowMs - keepMs);
-  const hasInstances = yield* deleteInstances(dialect, until);
+  const hasInstances = yield* deleteInstances(dialect, until, nowMs);
   const hasRuns = yield* deleteExpiredRuns(dialect, nowMs);
   const hasFailures = yield* deleteJobFailures(dialect, until);
   const hasReleases = yield* deleteReleases(dialect, nowMs - RELEASES_KEPT_MS);
-  return openBytes === undefined || hasReleases || hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances || hasRuns;
+  const hasNotes = yield* deleteRemovalNotes(dialect, nowMs);
+  const found = [hasReleases, hasFailures, hasMessages, hasEvaluations, hasBatches, hasInstances, hasRuns, hasNotes];
+  return openBytes === undefined || found.includes(true);
+}
+
+function* deleteRemovalNotes(dialect: Dialect, nowMs: number): Statements<boolean> {
+  if ((yield* readNumber(HAS_REMOVED_RUNS)) === undefined) return false;
+  const found = yield query(`${OUTDATED_NOTES} LIMIT ?`, [nowMs, NOTES_PER_SLICE]);
+  if (found.length > 0) yield deleteRows(dialect, 'removed_run', 'key', keysOf(found));
+  return found.length > 0;
 }
 
 function* deleteReleases(dialect: Dialect, until: number): Statements<boolean> {
@@ -108,13 +121,13 @@ function* deleteBatchItems(dialect: Dialect, until: number): Statements<boolean>
 }
 
 /** Deletes the oldest instances that ended before a time. */
-function* deleteInstances(dialect: Dialect, until: number): Statements<boolean> {
+function* deleteInstances(dialect: Dialect, until: number, nowMs: number): Statements<boolean> {
   const roots = yield query(
     `SELECT key, ended, (SELECT 1 FROM instance c WHERE c.root = i.key LIMIT 1) AS calls
       FROM instance i WHERE root IS NULL AND ended < ? ORDER BY ended LIMIT ?`,
     [until, INSTANCES_PER_SLICE],
   );
-  const lastEndedMs = yield* deleteTrees(dialect, roots);
+  const lastEndedMs = yield* deleteTrees(dialect, roots, nowMs);
   if (lastEndedMs > ((yield* readNumber(COMPLETE_SINCE)) ?? 0)) yield remember(COMPLETE_SINCE, lastEndedMs);
   return roots.length > 0;
 }
@@ -128,7 +141,7 @@ function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean
   );
   if (roots.length === 0) return false;
   for (const statement of supersedeEarlierRuns(dialect, keysOf(roots))) yield statement;
-  yield* deleteTrees(dialect, roots);
+  yield* deleteTrees(dialect, roots, nowMs);
   return true;
 }
 
@@ -168,7 +181,7 @@ function markSuperseded(value: number, keys: string): string {
 }
 
 /** Deletes one slice of instances with what they have called. Returns when the last root that is gone had ended; 0 if none is. */
-function* deleteTrees(dialect: Dialect, roots: readonly SqlRow[]): Statements<number> {
+function* deleteTrees(dialect: Dialect, roots: readonly SqlRow[], nowMs: number): Statements<number> {
   const deleted: number[] = [];
   let lastEndedMs = 0;
   for (const { key = null, ended, calls } of roots) {
@@ -181,6 +194,10 @@ function* deleteTrees(dialect: Dialect, roots: readonly SqlRow[]): Statements<nu
     lastEndedMs = Number(ended);
   }
   const marks = yield* remembered();
+  if (deleted.length > 0 && marks.has(HAS_REMOVED_RUNS)) {
+    const keys = { text: `SELECT CAST(m.value AS BIGINT) FROM ${dialect.items('?1')}`, parameters: [JSON.stringify(deleted)] };
+    yield removalNote('expiry', keys, { position: Number(marks.get(POSITION) ?? 0), timestampMs: nowMs });
+  }
   yield releaseLongValues({ text: isAmong(dialect, 'instance'), parameters: [JSON.stringify(deleted)] });
   if (hasPacks(dialect, marks))
     yield* deletePacks({ text: `SELECT m.value FROM ${dialect.items('?')}`, parameters: [JSON.stringify(deleted)] });

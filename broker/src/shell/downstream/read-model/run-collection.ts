@@ -20,6 +20,7 @@ export type StoredRunOptions = readonly [
   idInSequence?: string,
   edition?: number,
   unsetOptions?: number,
+  firstEnqueuedAt?: number,
 ];
 
 export const runs = {
@@ -57,7 +58,7 @@ export const runs = {
   /** The last change of its state or progress. */
   changeDate: date,
   parentProcessInstanceKey: nullable(key),
-  /** The key with which it goes on after a move or a retry. */
+  /** The key with which it goes on after a move or a retry. Empty: it has failed, and the retry of a caller has superseded it. */
   nextKey: nullable(key),
   /** See {@link StoredRunOptions}. Null: it has the defaults, or is from before feature level 4. */
   options: nullable(text),

@@ -1,8 +1,10 @@
 /** Tests runs in the history: their states, also from a snapshot, and how long they are kept. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { directReadModel } from '../../../../../test/features/history/direct-read-model.ts';
 import { JournalCluster, ONE_TASK } from '../../../core/engine/testing/journal.suite.ts';
 import { JOB_VERSION_TAG, jobResource } from '../../../core/protocol/job-definition.ts';
+import { LEVELS } from '../../../core/protocol/levels.ts';
 import { type JobOptions, jobOptions } from '../../../core/protocol/values/job-options.ts';
 import { journalHistory } from './journal-history.suite.ts';
 import { KEEP_DEFAULT } from './keep.ts';
@@ -47,6 +49,24 @@ test('keep deletes a run by the time for its kind of end, and no other', async (
     await writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + ms, 1);
     expect(await found('runs')).toMatchObject(ids.split(' ').map((businessId) => ({ businessId })));
   }
+});
+
+test('watches learn of each slice of expired runs for a while, also if no record comes in between', async () => {
+  const { cluster, enqueue, found, ask, writer } = await begin();
+  cluster.ask('PARTITION', 'CONFIGURE', -1, { level: LEVELS.max });
+  for (const keepCompletedMs of [0, 50_000]) {
+    enqueue(String(keepCompletedMs), { keepCompletedMs });
+    cluster.ask('JOB', 'COMPLETE', cluster.take('mail'), {});
+  }
+  await found('runs');
+  const positionsAfter = async (ms: number): Promise<number[]> => {
+    await writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + ms, 1);
+    const about = { definitions: {}, sinceMs: 0, position: 0, counter: 0 };
+    return ((await ask({ kind: 'statistics', name: 'removedRuns', about })) as { position: number }[]).map(({ position }) => position);
+  };
+  const [first = 0] = await positionsAfter(31_000);
+  expect(await positionsAfter(51_000)).toEqual([first, first + 1]);
+  expect(await positionsAfter(3_600_000)).toEqual([first + 1]);
 });
 
 test('a canceled or replaced run is kept for the longer of its two times', async () => {

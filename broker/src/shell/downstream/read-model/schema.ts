@@ -315,8 +315,11 @@ INSERT INTO meta VALUES ('${HAS_RUN_STATES}', '1');
 `;
 
 const REMOVED_RUNS_SCRIPT = `
-CREATE TABLE removed_run (key INTEGER PRIMARY KEY, definition INTEGER, started INTEGER, position INTEGER, at INTEGER);
+CREATE TABLE removed_run (key INTEGER PRIMARY KEY, definition INTEGER, started INTEGER, position INTEGER, at INTEGER,
+  expires INTEGER);
 CREATE INDEX removed_run_position ON removed_run (position, key);
+CREATE INDEX removed_run_expires ON removed_run (expires);
+ALTER TABLE run ADD COLUMN output_expired INTEGER;
 INSERT INTO meta VALUES ('${HAS_REMOVED_RUNS}', '1');
 `;
 

@@ -12,13 +12,14 @@ import { boundedPeriod, type Period } from '../../../model/time/period.ts';
 import { firstDueMs, parseTimerCycle, parseTimerDate, parseTimerDuration, type TimerValue } from '../../../model/time/timer-value.ts';
 import { isProblem } from '../../../protocol/problem.ts';
 import type { Value } from '../../../protocol/value-types.ts';
+import { EARLY_LEVEL } from '../../../protocol/values/message.ts';
 import { type ElementContext, type Failure, failure } from '../../processing/element-context.ts';
 import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType } from '../../processing/expressions.ts';
 import type { Processing } from '../../processing/processing.ts';
-import { startOf } from '../../routing/early-messages.ts';
 import { decides, partitionOf } from '../../routing/routing.ts';
 import { openCopies } from '../../routing/subscription-copies.ts';
 import { type Subscription, sendSubscription } from '../../routing/subscription-requests.ts';
+import { startOf } from '../../state/instance-start.ts';
 
 /** Opens a subscription whose expressions are evaluated. */
 export type Opening = () => void;
@@ -110,7 +111,7 @@ export function subscribeToMessage(
     subscriptionPartitionId: partitionOf(p, correlationKey),
     tenantId: instance.tenantId,
     entryKey,
-    startedAt: startOf(p, instance),
+    startedAt: p.state.partition.level < EARLY_LEVEL ? 0 : startOf(p.state, instance),
   });
   sendSubscription(p, 'CREATE', value);
   openCopies(p, value);

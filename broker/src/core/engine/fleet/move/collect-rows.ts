@@ -1,8 +1,9 @@
 /** Finds all rows of a root instance and of the instances that it has called. */
-import { elementsOfTree } from '../../state/instance-tree.ts';
+
 import { ByteWriter } from '../../../protocol/bytes.ts';
 import { type InstanceRows, instanceRows } from '../../../protocol/values/instance-rows.ts';
 import type { ElementInstanceRow } from '../../state/element-instances.ts';
+import { elementsOfTree } from '../../state/instance-tree.ts';
 import type { State } from '../../state/state.ts';
 import { instanceSuspensionId } from '../../state/suspensions.ts';
 import { requireAll } from '../../state/table-rows.ts';

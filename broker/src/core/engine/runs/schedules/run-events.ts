@@ -1,12 +1,12 @@
 /** Tells schedules what has become of their runs. What waits for a run starts in a step of its own. */
 
-import { isRetrying } from './run-obstacle.ts';
-import { RETRIED } from '../../../protocol/values/journal.ts';
 import { saysGivenBack } from '../../../protocol/legacy-texts.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
+import { RETRIED } from '../../../protocol/values/journal.ts';
 import { scheduleName, scheduleRoutingKey } from '../../../protocol/values/schedule.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { BusinessId } from '../../state/creations.ts';
+import { isRetrying } from './run-obstacle.ts';
 import { ScheduleDraft } from './schedule-draft.ts';
 
 const ROUTING_KEY_PREFIX = scheduleRoutingKey('');

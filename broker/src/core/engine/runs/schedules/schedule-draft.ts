@@ -1,5 +1,5 @@
 /** Decides which times of a schedule start, wait or are skipped. */
-import { isRetrying, waitsForWorker } from './run-obstacle.ts';
+
 import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../../model/time/recurrence.ts';
 import { wireKey } from '../../../protocol/key.ts';
 import { isProblem } from '../../../protocol/problem.ts';
@@ -9,6 +9,7 @@ import { instanceValue } from '../../processing/element-context.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { openRun } from '../open-run.ts';
 import { areSchedulesHeld, mayHaveCopy } from './placement.ts';
+import { isRetrying, waitsForWorker } from './run-obstacle.ts';
 import { startRun } from './start-run.ts';
 import { hasStarted, withSpan } from './started-times.ts';
 

@@ -12,6 +12,7 @@ import { JOINING_GATEWAYS } from '../../../protocol/values/process-instance.ts';
 import { REQUEST_IN_CREATION_LEVEL, REQUEST_IN_ID_LEVEL } from '../../upgrade/applier-levels.ts';
 import { type ElementInstanceRow, type ElementState, newElementRow } from '../element-instances.ts';
 import { idOfCreation } from '../failed-runs.ts';
+import { inheritedStart, startOf } from '../instance-start.ts';
 import { notesRequest, type RequestEvent } from '../requests.ts';
 import type { State } from '../state.ts';
 import { variableRowOf } from '../variables.ts';
@@ -81,10 +82,16 @@ function newRow(state: State, record: Record): ElementInstanceRow {
   const row = newElementRow(record.key, value, 'ACTIVATING');
   if (value.flowScopeKey < 0 && caller !== undefined) row.callDepth = caller.callDepth + 1;
   row.correlationLock = state.messageStarts.locks.get(record.key)?.correlationKey ?? '';
-  const definition = value.flowScopeKey < 0 && state.partition.level >= EARLY_LEVEL && state.definitions.get(value.processDefinitionKey);
-  // The job of a run has its start.
-  if (definition && !isJobDefinition(definition.value)) row.startedAt = record.timestampMs;
+  if (value.flowScopeKey < 0 && state.partition.level >= EARLY_LEVEL) row.startedAt = startOfProcess(state, record);
   return row;
+}
+
+/** 0 for a run that nothing has called, whose job has its start. */
+function startOfProcess(state: State, { value, timestampMs }: Record): number {
+  const calling = state.elements.get(value.parentElementInstanceKey);
+  if (calling !== undefined) return inheritedStart(startOf(state, calling));
+  const definition = state.definitions.get(value.processDefinitionKey);
+  return definition === undefined || isJobDefinition(definition.value) ? 0 : timestampMs;
 }
 
 /** Applies PROCESS_INSTANCE_CREATION CREATED. */

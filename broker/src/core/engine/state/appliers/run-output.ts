@@ -2,9 +2,9 @@
 
 import { isJobDefinition } from '../../../protocol/job-definition.ts';
 import type { Value } from '../../../protocol/value-types.ts';
-import { isDiscard, type OutputHead, type OutputItem, outputHead, PARTS_LEVEL } from '../../../protocol/values/run-output.ts';
+import { isDiscard, OPEN, type OutputHead, type OutputItem, outputHead, PARTS_LEVEL } from '../../../protocol/values/run-output.ts';
 import { PROGRESS_LEVEL } from '../../upgrade/applier-levels.ts';
-import { discardOpenParts, withParts } from '../output-parts.ts';
+import { copiedParts, discardOpenParts, withParts } from '../output-parts.ts';
 import { itemBytes } from '../outputs.ts';
 import type { State } from '../state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
@@ -62,9 +62,10 @@ function stored(
 ): Partial<OutputHead> & { readonly items: readonly OutputItem[] } {
   if (state.partition.level < PARTS_LEVEL) return { items };
   if (!isCopy) return { ...withParts(state, head, jobKey, items), continuedBy: jobKey };
-  const outputs = items.filter((item) => !isDiscard(item));
+  const outputs = items.flatMap((item) => (isDiscard(item) ? [] : { ...item, closedBy: OPEN }));
+  const parts = copiedParts(jobKey, items);
   const lastPart = outputs.reduce((highest, { part }) => Math.max(highest, part), 0);
-  return { items: outputs, last: items.length - outputs.length, lastPart, continuedBy: lastPart > 0 ? jobKey : -1 };
+  return { items: outputs, last: items.length - outputs.length, parts, lastPart, continuedBy: lastPart > 0 ? jobKey : -1 };
 }
 
 /** A worker that has got its job once more goes on with the new token, and its offset says so. */

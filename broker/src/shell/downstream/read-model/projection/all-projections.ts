@@ -20,7 +20,7 @@ import { objectReferences, partitionRemovals, timelines } from './object-referen
 import { plainRuns } from './plain-runs.ts';
 import type { Project, Projection } from './projection.ts';
 import { foundRunStates, runStates } from './run-states.ts';
-import { runBegan, runBlocked, runCanceled, runCompleted, runDelayed, runs } from './runs.ts';
+import { runBegan, runBlocked, runCanceled, runCompleted, runDelayed, runOutput, runs } from './runs.ts';
 import { deferredCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
 import { timeEvents } from './time-events.ts';
@@ -43,6 +43,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
     PARKED: both(both(runEnded('PARKED'), jobs.PARKED), runBlocked),
   },
   RUN: runs,
+  RUN_OUTPUT: runOutput,
   JOB_PROGRESS: jobProgress,
   JOB_BATCH: jobBatches,
   JOURNAL_ENTRY: journalEntries,

@@ -8,7 +8,7 @@ import { TABLES_OF_INSTANCE } from '../schema.ts';
 import { change, type Statement } from '../statements.ts';
 import { deletePacks, hasPacks } from '../variable-packs.ts';
 import type { Projection } from './projection.ts';
-import { noteRemoved } from './removed-runs.ts';
+import { noteRemoved } from './removals.ts';
 
 /** A finished instance, and all that it called. */
 const FINISHED_TREE = `WITH RECURSIVE tree (key) AS (SELECT key FROM instance WHERE key = ?1 AND state != ${INSTANCE_STATES.indexOf('ACTIVE')}

@@ -7,6 +7,7 @@ import { ENTRY_STATES } from '../journal-collection.ts';
 import { outlineOf } from '../json-ids.ts';
 import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
+import { supersedeFailedDescendants } from './removals.ts';
 import { keyOrNull, type Tables, textOrNull } from './tables.ts';
 
 type Entry = Value<'JOURNAL_ENTRY'>;
@@ -54,8 +55,12 @@ export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
     tables.journalEntries.change(record.key, outcomeOf(record.value));
     noteOutline(tables, record.key, record.value);
   },
-  WITHDRAWN(tables, { key, value }) {
+  WITHDRAWN(tables, record) {
+    const { key, value } = record;
     if (isEngineMark(value)) return;
+    // Only a retry withdraws an entry that has settled.
+    if (value.order > 0 && (value.form === 'FAN_OUT' || (value.kind === 'CALL' && value.isFailed)))
+      supersedeFailedDescendants(tables, record, value.processInstanceKey);
     if (value.form === 'INPUTS') tables.add(change(DELETE, [key]));
     // A message that is put back in this transaction gets its key again.
     else if (value.form === 'MESSAGE' && tables.journalEntries.created(key) === undefined) tables.addFirst(change(DELETE, [key]));

@@ -1,7 +1,9 @@
 /** Projects moves. The history stays at the source, that of the target begins with the state, and each names the other key. */
+
 import { arrivedRecords } from '../../../../core/engine/state/state-records.ts';
 import type { AnyRecord, RecordOf } from '../../../../core/protocol/record.ts';
 import type { Projection } from './projection.ts';
+import { noteRemoved } from './removals.ts';
 import type { Tables } from './tables.ts';
 import { countArrival } from './time-events.ts';
 
@@ -12,6 +14,7 @@ export function instanceMoves(projectState: (tables: Tables, record: AnyRecord) 
       for (const { key, otherKey } of instancesOf(record)) {
         tables.moves.left(key, otherKey, record.timestampMs);
         tables.sums.left(key, record.timestampMs);
+        noteRemoved(tables, record, key);
       }
     },
     ARRIVED(tables, record) {

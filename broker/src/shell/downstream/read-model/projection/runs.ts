@@ -13,12 +13,13 @@ import {
   type RunOptions,
 } from '../../../../core/protocol/values/job-options.ts';
 import { isOutdatedBy } from '../../../../core/protocol/values/run.ts';
+import { HAS_REMOVED_RUNS } from '../meta.ts';
 import { supersedeEarlierRuns, supersedeRun } from '../retention.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import type { Projection } from './projection.ts';
-import { noteRemoved } from './removed-runs.ts';
+import { noteRemoved, supersedeFailedDescendants } from './removals.ts';
 import type { Tables } from './tables.ts';
 
 type Job = RecordOf<'JOB'>;
@@ -28,6 +29,9 @@ const DEFAULT_TEXTS = DEFAULTS_BY_UNSET.map((run) => optionsText(run, jobOptions
 
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
+
+const NOTE_EXPIRED_OUTPUT = `INSERT INTO run (key, instance, output_expired) SELECT key, key, 1 FROM instance WHERE key = ?
+  ON CONFLICT (key) DO UPDATE SET output_expired = 1`;
 
 const NOTE_FAILURE =
   'UPDATE run SET definition = (SELECT i.definition FROM instance i WHERE i.key = run.key), error_hash = ?, ended = ? WHERE key = ?';
@@ -73,7 +77,15 @@ export const runs: Projection<'RUN'> = {
   },
   LINKED(tables, record) {
     tables.add(change(LINK, [String(record.value.otherKey), record.key]));
-    noteRemoved(tables, record, record.key);
+    noteRemoved(tables, record, record.key, 'SELECT key FROM instance WHERE key = ?1 AND state != 0');
+    supersedeFailedDescendants(tables, record, record.key);
+  },
+};
+
+/** The history may keep an instance for longer than the state keeps its output. */
+export const runOutput: Projection<'RUN_OUTPUT'> = {
+  DROPPED(tables, { key }) {
+    if (tables.marks.has(HAS_REMOVED_RUNS)) tables.add(change(NOTE_EXPIRED_OUTPUT, [key]));
   },
 };
 
@@ -129,6 +141,6 @@ function optionsText(run: RunOptions, { backoffFromMs, backoffToMs }: Backoff): 
     run.keepCompletedMs,
     run.keepFailedMs,
   ];
-  const later = run.edition === 0 && !run.isInSequence ? [] : [run.isInSequence ? run.id : '', ...(run.edition === 0 ? [] : [run.edition])];
-  return JSON.stringify([...options, ...later, ...(run.edition === 0 || run.unsetOptions === 0 ? [] : [run.unsetOptions])]);
+  const later = [run.isInSequence ? run.id : '', run.edition, run.edition === 0 ? 0 : run.unsetOptions, Math.max(0, run.firstEnqueuedAt)];
+  return JSON.stringify([...options, ...later.slice(0, later.findLastIndex(Boolean) + 1)]);
 }

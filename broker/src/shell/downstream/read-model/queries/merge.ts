@@ -88,6 +88,7 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
   },
   lastRunChange: { group: ['partition'] },
   removedRuns: { group: ['position', 'counter'] },
+  expiredOutput: { group: ['counter'] },
   retries: { group: [] },
   batchInstances: { group: ['processInstanceKey'] },
   instancesByError: {

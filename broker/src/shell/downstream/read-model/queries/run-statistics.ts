@@ -5,6 +5,7 @@ import { JOB_TASK_ID, JOB_VERSION_TAG } from '../../../../core/protocol/job-defi
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { RunState } from '../../../../core/protocol/values/run.ts';
 import { BACKING_OFF, JOB_STATES, PARKED_JOB, UNPARKED_JOB } from '../collections.ts';
+import { HAS_REMOVED_RUNS, readNumber } from '../meta.ts';
 import type { QueryProblem, Statistics } from '../queries.ts';
 import { runStateNumber } from '../run-collection.ts';
 import { query, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
@@ -108,4 +109,9 @@ function* groupOf({ key = null, code = null, ...row }: SqlRow): Statements<Stati
     lastFailureTime: dateOf(row['last']),
     lastCompletionTime: row['last_completed'] === null ? null : dateOf(row['last_completed']),
   };
+}
+
+export function* expiredOutput(_numbers: PartitionNumbers, { counter }: Statistics['expiredOutput']['about']): Items<'expiredOutput'> {
+  if ((yield* readNumber(HAS_REMOVED_RUNS)) === undefined) return [];
+  return (yield query('SELECT key FROM run WHERE key = ? AND output_expired = 1', [counter])).map(() => ({ counter }));
 }

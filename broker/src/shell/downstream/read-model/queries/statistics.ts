@@ -15,7 +15,7 @@ import { commonMessages } from './error-groups.ts';
 import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions, runs } from './grouped-counts.ts';
 import { overTime } from './over-time.ts';
 import { lastRunChange, removedRuns } from './run-changes.ts';
-import { runErrors, runTypes } from './run-statistics.ts';
+import { expiredOutput, runErrors, runTypes } from './run-statistics.ts';
 import { isTypeSuspended } from './suspension-sql.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
 
@@ -56,6 +56,7 @@ export const statistics: {
   runErrors,
   lastRunChange,
   removedRuns,
+  expiredOutput,
   callHierarchy,
   batchInstances,
   instancesByError,

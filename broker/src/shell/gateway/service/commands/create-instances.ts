@@ -21,6 +21,7 @@ import type { Requester } from '../context/submit.ts';
 import { CommandBatch } from '../dispatch/command-batch.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
+import { callDigestOf } from '../requests/input-digest.ts';
 import { positionToken } from '../requests/position-token.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { operationReferenceOf } from '../requests/request-fields.ts';
@@ -80,6 +81,7 @@ function prepare(
   if (isProblem(operation)) return operation;
   const value = processInstanceCreation.codec.copy(creation);
   value.requestId = requestId;
+  value.inputDigest = callDigestOf(requestId, value.bpmnProcessId || String(value.processDefinitionKey), value.variables);
   value.fetchVariables = fetchVariables;
   const intent = awaitResult ? 'CREATE_WITH_AWAITING_RESULT' : 'CREATE';
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent, key: -1, value, ...operation };

@@ -95,7 +95,8 @@ export const evaluateConditionals: CommandRpc<EvaluateConditionalRequest, Evalua
     if (refusal !== undefined) return refusal;
     if (evaluation === undefined) return refuse(status.INVALID_ARGUMENT, 'the field "evaluation" is missing');
     const prepared = evaluateConditional.prepare(evaluation, context);
-    return isProblem(prepared) || requestId === '' ? prepared : withRequestId(prepared, requestId);
+    if (isProblem(prepared) || prepared.valueType !== 'CONDITIONAL_EVALUATION') return prepared;
+    return withRequestId(prepared, requestId, String(prepared.value.processDefinitionKey), prepared.value.variables);
   },
   respond(record, partition, context, request, position) {
     const { evaluation } = request;

@@ -9,7 +9,7 @@ import {
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { type OutputItem, runOutput } from '../../../../core/protocol/values/run-output.ts';
+import { OPEN, type OutputItem, runOutput } from '../../../../core/protocol/values/run-output.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec } from '../requests/command-codec.ts';
@@ -51,7 +51,7 @@ function itemOf({ name, data: given, step, repetition }: EmittedOutput): OutputI
   if (bytes > OUTPUT_BYTES_MAX)
     return invalid(`at most ${OUTPUT_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
   const data = checkedVariables(given);
-  return isProblem(data) ? data : { name, data, step, execution: repetition, part: 0 };
+  return isProblem(data) ? data : { name, data, step, execution: repetition, part: 0, closedBy: OPEN };
 }
 
 function isLonger(text: string, max: number): boolean {

@@ -13,6 +13,7 @@ import { EARLY_LEVEL, messageCorrelation } from '../../../../core/protocol/value
 import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec } from '../requests/command-codec.ts';
+import { callDigestOf } from '../requests/input-digest.ts';
 import { positionToken } from '../requests/position-token.ts';
 import { refuse } from '../requests/refusal.ts';
 import { checkedTenant, checkedVariables } from '../requests/request-fields.ts';
@@ -32,8 +33,10 @@ export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> 
     const prepared = publishMessage.prepare(message, context);
     if (isProblem(prepared)) return prepared;
     const isEarly = bufferForOpen === true && message.timeToLive <= 0n && (context.cluster.upgrade?.level ?? 0) >= EARLY_LEVEL;
-    if (!isEarly || prepared.valueType !== 'MESSAGE') return withRequestId(prepared, requestId);
-    return withRequestId({ ...prepared, value: { ...prepared.value, openAt: 0 } }, requestId);
+    if (prepared.valueType !== 'MESSAGE') return prepared;
+    const { name, correlationKey, variables } = prepared.value;
+    const command = isEarly ? { ...prepared, value: { ...prepared.value, openAt: 0 } } : prepared;
+    return withRequestId(command, requestId, `${name}\n${correlationKey}`, variables);
   },
   respond(record, partition, _context, _request, position) {
     const published = expectRecord(record, 'MESSAGE');
@@ -69,6 +72,7 @@ export const correlate: CommandRpc<CorrelateMessageRequest, CorrelateMessageResp
       variables,
       tenantId,
       requestId: request.requestId,
+      inputDigest: callDigestOf(request.requestId, `${name}\n${correlationKey}`, variables),
     };
     return { valueType: 'MESSAGE_CORRELATION', intent: 'CORRELATE', key: -1, value };
   },

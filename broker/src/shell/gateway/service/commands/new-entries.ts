@@ -133,7 +133,7 @@ function callOf(call: proto.CallEntry): Members {
   const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
   const jobOptions = {
     ...jobOptionsOf({ ...call, ...given, priority }, call.queue),
-    unsetOptions: unsetOptionsOf(given),
+    unsetOptions: unsetOptionsOf({ ...given, endIsDefault: call.endIsDefault }),
     delayMs: lengthMs(call.delayMs ?? 0n),
     atMs: dateMs(call.atMs),
   };

@@ -12,17 +12,17 @@ import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts'
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem } from '../../../../core/protocol/tags.ts';
-import { EDITION, IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { expectRecord } from '../context/command-rpc.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
-import { jobOptionsOf, unsetOptionsOf } from '../requests/job-options.ts';
+import { inputDigestOf } from '../requests/input-digest.ts';
+import { jobOptionsOf } from '../requests/job-options.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { checkedTenant, checkedVariables, durationMs } from '../requests/request-fields.ts';
 import { requestIdRefusal } from '../requests/request-id.ts';
-import { inputDigestOf } from './input-digest.ts';
 
 /** Most jobs that share a request id. They all go to one partition. */
 const PARTS_MAX = 100;
@@ -73,7 +73,7 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const lasting = request.lastingRequest === true && {
     ...value,
     lastingDigest: digestOf(request),
-    inputDigest: inputDigestOf(variables || '{}', request.requestId),
+    inputDigest: inputDigestOf(variables, request.requestId),
   };
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: lasting || value };
 }
@@ -107,7 +107,6 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
   if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
-  if (request.options?.edition === EDITION) all.unsetOptions = unsetOptionsOf(request.options);
   // The retry of a run that has ended would come after the later runs of its sequence.
   if (request.sequence !== undefined && request.options?.endIsDefault === true) all.failsWhenExhausted = false;
   if (request.sequence !== undefined && id !== '')

@@ -3,6 +3,7 @@
 import { REQUEST_ID_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { callDigestOf } from './input-digest.ts';
 import { type Refusal, refuse } from './refusal.ts';
 
 /** Returns a refusal when the id is too long. */
@@ -11,9 +12,9 @@ export function requestIdRefusal(requestId: string): Refusal | undefined {
   return refuse(status.INVALID_ARGUMENT, `the request id is too long: ${requestId.length} characters (limit ${REQUEST_ID_LENGTH_MAX})`);
 }
 
-/** Adds the id to the value of a command. */
-export function withRequestId(command: AnyCommand, requestId: string): AnyCommand {
-  return { ...command, value: { ...command.value, requestId } } as AnyCommand;
+/** Adds the id to the value of a command, with a digest of its variables and of `target`, which names what it is for. */
+export function withRequestId(command: AnyCommand, requestId: string, target: string, variables: string): AnyCommand {
+  return { ...command, value: { ...command.value, requestId, inputDigest: callDigestOf(requestId, target, variables) } } as AnyCommand;
 }
 
 /**

@@ -17,7 +17,7 @@ const TOO_OLD = refuse(
 );
 const CUT = refuse(
   status.OUT_OF_RANGE,
-  `Expected all output of the run, but its beginning is not kept any more: read the rest with '${TAIL}' as 'after'`,
+  `Expected all output of the run, but it has expired, or its beginning is not kept any more: read what is left with '${TAIL}' as 'after'`,
 );
 
 export class EventCursor {

@@ -20,7 +20,7 @@ import { operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { EventCursor } from './event-cursor.ts';
 import { reach, targetOf } from './one-run.ts';
-import { type KeyedPage, NO_RUN, nextOutput, readOutput } from './run-output.ts';
+import { hasOutputExpired, type KeyedPage, NO_RUN, nextOutput, readOutput } from './run-output.ts';
 
 /** Pauses after a read that has failed. */
 const PAUSES = { firstMs: 20, maxMs: 1_000 };
@@ -116,7 +116,7 @@ class Pages {
     if (!isMissing(page)) return page;
     if (endedAtMs === undefined) return page === NO_RUN ? page : JUST_ENDING;
     const last = progress && { done: Number(progress.done ?? 0), total: Number(progress.of ?? 0), message: progress.message ?? '' };
-    return endOf(key, RUN_STATES[state - 1] ?? 'COMPLETED', last);
+    return await this.#endOf(key, RUN_STATES[state - 1] ?? 'COMPLETED', last);
   }
 
   /** For a process instance, and for a run without a history. */
@@ -132,16 +132,19 @@ class Pages {
     if (isProblem<Refusal>(outcome)) return isMissing(outcome) ? NO_RUN : outcome;
     const moved = outcome.processInstanceKey === key ? page : await this.#read(outcome.processInstanceKey);
     if (!isMissing(moved)) return moved;
-    if (outcome.state === ResultState.RESULT_STATE_COMPLETED) return endOf(key, 'COMPLETED');
-    return outcome.state === ResultState.RESULT_STATE_CANCELED ? endOf(key, 'CANCELED') : JUST_ENDING;
+    if (outcome.state === ResultState.RESULT_STATE_COMPLETED) return await this.#endOf(key, 'COMPLETED');
+    return outcome.state === ResultState.RESULT_STATE_CANCELED ? await this.#endOf(key, 'CANCELED') : JUST_ENDING;
+  }
+
+  /** The page of a run that has ended, and has no output left. */
+  async #endOf(key: bigint, state: KeyedPage['state'], progress = lastProgress.initial): Promise<KeyedPage | Refusal> {
+    const hasExpired = await hasOutputExpired(key, this.#context);
+    if (isProblem<Refusal>(hasExpired)) return hasExpired;
+    // A page that begins behind the first output tells of a gap.
+    return { ...outputPage.complete({ state, hasEnded: true, progress, first: hasExpired ? 2 : 1 }), key, origin: 0n };
   }
 }
 
 function isMissing(page: object): boolean {
   return isProblem<Refusal>(page) && page.code === status.NOT_FOUND;
-}
-
-/** The page of a run that has ended, and has no output. */
-function endOf(key: bigint, state: KeyedPage['state'], progress = lastProgress.initial): KeyedPage {
-  return { ...outputPage.complete({ state, hasEnded: true, progress }), key, origin: 0n };
 }

@@ -190,7 +190,10 @@ async function changesIn({ history, told }: Probe, partition: number, fromMs: nu
 }
 
 function isBeyond(found: LastChanges, known: LastChanges): boolean {
-  return [...found.values()].some(({ partition, position }) => position > (known.get(partition)?.position ?? -1));
+  return [...found.values()].some(({ partition, position, removedAt = 0 }) => {
+    const before = known.get(partition);
+    return before === undefined || position > before.position || removedAt > (before.removedAt ?? 0);
+  });
 }
 
 function nextNotice({ readModel, timers }: ServiceContext): Promise<void> {

@@ -1,21 +1,22 @@
 /** What the retry of a run that has ended takes over: entries, outcomes and messages. */
+
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
 import { keepsChildrenOf } from '../../../../core/engine/runs/kept-children.ts';
 import { isNamed, keptEntries, type Retried } from '../../../../core/engine/runs/kept-entries.ts';
-import { hasForm, markOf } from '../../../../core/protocol/entry-values.ts';
+import { hasForm, markOf, messageValue, publishedName } from '../../../../core/protocol/entry-values.ts';
 import { outcomeMarks } from '../../../../core/protocol/kept-child.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { CUT_OFF, ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
+import type { KeptWait, RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import { stateOf } from '../../../downstream/read-model/projection/journal.ts';
 import type { KeptRun } from '../commands/failed-runs.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 
-type Stored = Omit<
-  Item<'journalEntries'>,
-  'target' | 'dueDate' | 'calledInstanceKey' | 'elementInstanceKey' | 'processInstanceKey' | 'tenantId'
-> & { /** The history does not have it. */ readonly openedAfter?: number };
+type Stored = Omit<Item<'journalEntries'>, 'dueDate' | 'calledInstanceKey' | 'elementInstanceKey' | 'processInstanceKey' | 'tenantId'> & {
+  /** The history does not have it. */ readonly openedAfter?: number;
+};
 type Timeless = Omit<Stored, 'startTime' | 'endTime'>;
 
 const cannot = (problem: string): Refusal => refuse(status.FAILED_PRECONDITION, problem);
@@ -31,9 +32,12 @@ export function entriesOfKept({ entries }: KeptRun): readonly Stored[] {
     startTime: new Date(entry.startTime).toISOString(),
     endTime: new Date(entry.endTime).toISOString(),
     isValueCut: false,
-    correlationKey: markOf(entry.form),
+    correlationKey: entry.form === 'PLAIN' ? entry.correlationKey : markOf(entry.form),
   }));
 }
+
+/** An entry as a retry takes it along. The contract's entry does not say what a wait has waited for. */
+export type KeptRow = JournalEntry & { readonly wait?: Omit<KeptWait, 'index'> | undefined };
 
 const CUT_OFF_ENTRY: JournalEntry = { kind: EntryKind.ENTRY_KIND_SLEEP, name: CUT_OFF.name, occurrence: 0, value: '' };
 
@@ -46,7 +50,7 @@ export function journalOf(
   run: Pick<Item<'runs'>, 'jobKey'> & { readonly wasCutOff?: boolean },
   entries: readonly Stored[],
   fromStep: string,
-): JournalEntry[] | Refusal {
+): KeptRow[] | Refusal {
   const own = entries.filter(({ jobKey }) => jobKey === run.jobKey);
   const wasCutOff = run.wasCutOff === true && fromStep === '' && !wasUndone(own);
   const settled = settledOf(own);
@@ -55,7 +59,9 @@ export function journalOf(
   if (isProblem<Refusal>(retried)) return retried;
   const { kept, childMarks } = retried;
   const staying = new Set(kept.map(({ entryKey }) => entryKey));
-  const messages = messagesOf(settled, entries).filter(({ entryKey }) => !staying.has(entryKey));
+  // A retry from a wait asks for a new message.
+  const dropped = settled.filter((entry) => !staying.has(entry.entryKey) && !(isWait(entry) && isNamed(entry, fromStep)));
+  const messages = messagesOf(dropped, entries);
   const childRows = [...children, ...childMarks].map(({ name, value }) => ({
     kind: EntryKind.ENTRY_KIND_CALL,
     name,
@@ -74,7 +80,7 @@ export function journalOf(
 }
 
 /** For a run that starts over: all its messages. It may have been started by one, and do nothing without that. */
-export function mailboxOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly Stored[]): JournalEntry[] | Refusal {
+export function mailboxOf(run: Pick<Item<'runs'>, 'jobKey'>, entries: readonly Stored[]): KeptRow[] | Refusal {
   const messages = messagesOf(settledOf(entries.filter(({ jobKey }) => jobKey === run.jobKey)), entries);
   return refuseIncomplete([], messages) ?? messages.map((entry) => ({ ...wireEntry(entry), occurrence: 0 }));
 }
@@ -89,8 +95,18 @@ function settledOf(entries: readonly Stored[]): readonly Stored[] {
 function messagesOf(settled: readonly Stored[], entries: readonly Stored[]): readonly Stored[] {
   return [
     ...settled.filter((entry) => hasForm(entry, 'RECEIVE') && entry.state === 'COMPLETED'),
+    ...settled.filter((entry) => isWait(entry) && entry.state === 'COMPLETED').map(asPublishedMessage),
     ...entries.filter((entry) => hasForm(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
   ];
+}
+
+/** Whether it waits for a published message. A wait that an older release has retried does not say for which. */
+function isWait(entry: Timeless): boolean {
+  return entry.kind === 'WAIT' && Boolean(entry.target) && !hasForm(entry, 'RECEIVE') && !hasForm(entry, 'MESSAGE');
+}
+
+function asPublishedMessage(wait: Stored): Stored {
+  return { ...wait, value: messageValue(publishedName(wait), wait.value ?? '{}') };
 }
 
 function keptOf(
@@ -137,7 +153,7 @@ function keptOf(
 }
 
 function refuseIncomplete(kept: readonly Timeless[], messages: readonly Stored[]): Refusal | undefined {
-  const cut = kept.find(({ isValueCut }) => isValueCut);
+  const cut = [...kept, ...messages.filter(isWait)].find(({ isValueCut }) => isValueCut);
   if (cut !== undefined)
     return cannot(
       `Expected the whole result of the step '${cut.name}', but the history keeps long ones only of failed runs: retry from that step`,
@@ -156,7 +172,7 @@ function refuseIncomplete(kept: readonly Timeless[], messages: readonly Stored[]
   );
 }
 
-function wireEntry(entry: Timeless): JournalEntry {
+function wireEntry(entry: Timeless): KeptRow {
   return {
     kind: EntryKind[`ENTRY_KIND_${entry.kind}`],
     name: entry.name,
@@ -169,19 +185,24 @@ function wireEntry(entry: Timeless): JournalEntry {
     // An UndoEntry and a receive have it as false, which tells them from a step and a wait.
     hasUndo: hasForm(entry, 'UNDO') || hasForm(entry, 'RECEIVE') ? false : hasForm(entry, 'UNDOABLE') || undefined,
     fanOut: hasForm(entry, 'FAN_OUT') ? FanOut.create() : undefined,
+    wait: isWait(entry) ? { messageName: entry.target ?? '', correlationKey: entry.correlationKey ?? '' } : undefined,
   };
 }
 
-/** An item of {@link journalOf}, as the command has it. */
-export function keptEntryOf(entry: JournalEntry): typeof keptEntry.initial {
-  const { kind, name, occurrence, value, failure } = entry;
-  return keptEntry.complete({
-    name,
-    occurrence,
-    value,
-    form: formOf(entry),
-    kind: ENTRY_KINDS[kind - 1] ?? 'STEP',
-    ...(failure && { isFailed: true, failureType: failure.type, failureMessage: failure.message, failureCode: failure.code }),
+/** The items of {@link journalOf}, as the command has them. */
+export function keptEntriesOf({ journal, waits }: Pick<RunToRestart, 'journal' | 'waits'>): (typeof keptEntry.initial)[] {
+  const waitAt = new Map(waits.map(({ index, messageName, correlationKey }) => [index, { target: messageName, correlationKey }]));
+  return journal.map((entry, index) => {
+    const { kind, name, occurrence, value, failure } = entry;
+    return keptEntry.complete({
+      name,
+      occurrence,
+      value,
+      form: formOf(entry),
+      kind: ENTRY_KINDS[kind - 1] ?? 'STEP',
+      ...(failure && { isFailed: true, failureType: failure.type, failureMessage: failure.message, failureCode: failure.code }),
+      ...waitAt.get(index),
+    });
   });
 }
 

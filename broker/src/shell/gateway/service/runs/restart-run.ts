@@ -4,14 +4,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { EnqueueJobRequest, EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
 import { unsealingProblem } from '../../../../core/engine/commands/sealed-variables.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';
+import { messageNameIn, PUBLISHED_PREFIX } from '../../../../core/protocol/entry-values.ts';
 import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
+import type { keptEntry } from '../../../../core/protocol/values/journal.ts';
+import { EARLY_LEVEL } from '../../../../core/protocol/values/message.ts';
 import type { RunView } from '../../../../core/protocol/values/run.ts';
-import { isDiscard, type OutputItem, outputItem, PARTS_LEVEL } from '../../../../core/protocol/values/run-output.ts';
+import { isDiscard, OPEN, type OutputItem, outputItem, PARTS_LEVEL } from '../../../../core/protocol/values/run-output.ts';
 import { scheduleRoutingKey } from '../../../../core/protocol/values/schedule.ts';
 import { RunCommand, RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -31,7 +34,7 @@ import { jobOptionsToWire } from '../requests/job-options.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { checkedVariables } from '../requests/request-fields.ts';
 import { isRepeat } from '../requests/request-id.ts';
-import { entriesOfKept, journalOf, keptEntryOf, mailboxOf, wasUndone } from './kept-journal.ts';
+import { entriesOfKept, journalOf, type KeptRow, keptEntriesOf, mailboxOf, wasUndone } from './kept-journal.ts';
 import type { RunHistory, RunVariables } from './run-history.ts';
 import { keptOutput } from './run-output.ts';
 
@@ -54,21 +57,24 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   codec: commandCodec(RunToRestart, EnqueueJobResponse),
   routingKeyOf: ({ job = NO_JOB }) => routingKeyOf(job),
   allowanceOf: () => 'retry',
-  prepare({ job = NO_JOB, journal, checkpoint, jobId, formerKey = -1n, output }, context) {
+  prepare({ job = NO_JOB, checkpoint, jobId, formerKey = -1n, firstEnqueuedAtMs = -1n, output, ...kept }, context) {
     const command = enqueueCommand(job, context, checkedVariables);
     if (isProblem(command)) return command;
-    const entries = journal.map(keptEntryOf);
+    const level = context.cluster.upgrade?.level ?? 0;
+    const entries = keptEntriesOf(kept).filter((entry) => level >= EARLY_LEVEL || !isPublishedMessage(entry));
     const { enqueued: given } = command.value;
     const inSequence = given.inSequence.id === '' ? given.inSequence : ({ ...given.inSequence, ifExists: 'RESTART' } as const);
     const enqueued = {
       ...given,
       inSequence,
       retryOf: formerKey,
+      firstEnqueuedAt: Number(firstEnqueuedAtMs),
+      // The retries of a schedule's runs form a sequence, whose default must not replace their own.
+      failsWhenExhausted: job.options?.failWhenExhausted === true,
       ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER',
     } as const;
     const copied = (JSON.parse(output || '[]') as Partial<OutputItem>[]).map((item) => outputItem.complete(item));
-    const hasParts = (context.cluster.upgrade?.level ?? 0) >= PARTS_LEVEL;
-    const items = hasParts ? copied : copied.flatMap((item) => (isDiscard(item) ? [] : { ...item, part: 0 }));
+    const items = level >= PARTS_LEVEL ? copied : copied.flatMap((item) => (isDiscard(item) ? [] : { ...item, part: 0, closedBy: OPEN }));
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId, output: items } };
   },
   respond(record, partition) {
@@ -77,6 +83,10 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
     return isProblem(response) ? response : { ...response, repeated: record.key < 0 || isRepeat(record) };
   },
 };
+
+function isPublishedMessage({ form, value }: typeof keptEntry.initial): boolean {
+  return form === 'MESSAGE' && messageNameIn(value)?.startsWith(PUBLISHED_PREFIX) === true;
+}
 
 export const restartByKey = byKey(restartRun, operations.restartByKey);
 
@@ -87,9 +97,10 @@ export interface Change {
 }
 
 /** What the state or the history has of a run that has ended. */
-interface Source extends Pick<RunToRestart, 'journal' | 'checkpoint' | 'jobId'> {
+interface Source extends Pick<RunToRestart, 'checkpoint' | 'jobId'> {
+  readonly journal: KeptRow[];
   readonly key: string;
-  readonly run: Pick<RunView, 'type' | 'tenantId' | 'businessId' | 'queue' | 'tags' | 'input' | 'idInSequence'>;
+  readonly run: Pick<RunView, 'type' | 'tenantId' | 'businessId' | 'queue' | 'tags' | 'input' | 'idInSequence' | 'enqueuedAt'>;
   readonly options: JobOptions;
 }
 
@@ -113,9 +124,11 @@ async function start(source: Source, change: Change, context: ServiceContext, re
     keepIdMs: BigInt(options.keepIdMs),
     requestId: `millrace:retry:${key}`,
   };
-  const request = { job, journal, checkpoint, jobId, formerKey: BigInt(key), output: '', waits: [] };
+  const firstEnqueuedAtMs = BigInt(options.firstEnqueuedAt > 0 ? options.firstEnqueuedAt : run.enqueuedAt);
+  const waits = journal.flatMap(({ wait, occurrence }, index) => (wait === undefined || occurrence === 0 ? [] : { ...wait, index }));
+  const request = { job, journal, waits, checkpoint, jobId, formerKey: BigInt(key), firstEnqueuedAtMs, output: '', waits: [] };
   if (journal.length > 0 && jobId !== '') {
-    const output = await keptOutput(BigInt(key), journal, REQUEST_BYTES_MAX - RunToRestart.encode(request).finish().length, context);
+    const output = await keptOutput(BigInt(key), source, REQUEST_BYTES_MAX - RunToRestart.encode(request).finish().length, context);
     if (isProblem<Refusal>(output)) return { ...output, isUnwritten: true };
     request.output = output;
   }
@@ -285,7 +298,14 @@ async function sourceInHistory(run: Item<'runs'>, { fromStep, input }: Change, h
     return refuse(status.FAILED_PRECONDITION, `Expected to retry run ${key} with its input, but ${loss}: enqueue the job again`);
   return {
     key,
-    run: { ...run, businessId: run.businessId ?? '', queue: run.queue ?? '', input: data.input, idInSequence: idInSequenceOf(run) },
+    run: {
+      ...run,
+      businessId: run.businessId ?? '',
+      queue: run.queue ?? '',
+      input: data.input,
+      idInSequence: idInSequenceOf(run),
+      enqueuedAt: Date.parse(run.startDate),
+    },
     options: optionsOf(run, job),
     journal,
     checkpoint,
@@ -331,6 +351,7 @@ function optionsOf({ options }: Item<'runs'>, { priority, retries, attempt }: It
     ,
     edition = 0,
     unsetOptions = 0,
+    firstEnqueuedAt = -1,
   ] = JSON.parse(options) as StoredRunOptions;
   return jobOptions.complete({
     priority,
@@ -343,5 +364,6 @@ function optionsOf({ options }: Item<'runs'>, { priority, retries, attempt }: It
     keepFailedMs,
     edition,
     unsetOptions,
+    firstEnqueuedAt,
   });
 }

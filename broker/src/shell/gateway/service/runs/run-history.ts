@@ -2,7 +2,7 @@
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
 import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
-import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -94,6 +94,15 @@ export class RunHistory {
   ): Promise<readonly Statistics['removedRuns']['item'][] | Refusal> {
     const found = await this.#ask({ partitions: [partition] }, (model, options) => model.statistics('removedRuns', about, options));
     return isProblem<Refusal>(found) ? found : found.items;
+  }
+
+  async hasOutputExpired(key: bigint): Promise<boolean | Refusal> {
+    const position = await positionOf(key, this.#context);
+    if (isProblem<Refusal>(position)) return position;
+    const found = await this.#ask({ after: [position], partitions: [position.partitionId] }, (model, options) =>
+      model.statistics('expiredOutput', { counter: counterOfKey(key) }, options),
+    );
+    return isProblem<Refusal>(found) ? found : found.items.length > 0;
   }
 
   /** At most `max` runs. It does not wait for the latest writes. */

@@ -1,4 +1,5 @@
 /** The commands with which a gateway reads the output of a run, and waits for more. */
+
 import type { LastOutputs } from '@millrace/proto/v1/runs';
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -8,12 +9,14 @@ import {
   discardOf,
   entryHash,
   isDiscard,
+  OPEN,
   type OutputItem,
   type OutputPage,
   outputPage,
+  PARTS_LEVEL,
   runOutput,
 } from '../../../../core/protocol/values/run-output.ts';
-import { OutputAnswer, OutputQuery } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import { OutputAnswer, OutputQuery, type RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import { KEEPS_NONE } from '../commands/failed-runs.ts';
 import { type CommandRpc, type CommandSteps, expectRecord } from '../context/command-rpc.ts';
@@ -23,6 +26,8 @@ import { SharedWaits } from '../dispatch/shared-waits.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec } from '../requests/command-codec.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
+import { RunHistory } from './run-history.ts';
+import { hasHistory } from './state-only-runs.ts';
 
 /** A page with the keys of the command's answer. */
 export interface KeyedPage extends OutputPage, Omit<OutputAnswer, 'page'> {}
@@ -106,24 +111,44 @@ export async function lastOutputs(key: bigint, context: ServiceContext, requeste
  */
 export async function keptOutput(
   key: bigint,
-  journal: readonly Parameters<typeof entryHash>[0][],
+  { journal, checkpoint }: Pick<RunToRestart, 'journal' | 'checkpoint'>,
   bytesMax: number,
   context: ServiceContext,
 ): Promise<string | Refusal> {
-  const [items, kept, repeated] = [[] as OutputItem[], new Set(journal.map(entryHash)), new Set<number>()];
+  const [items, closers] = [[] as OutputItem[], new Map<number, number>()];
   let isCut = false;
   for (let [after, last] = [0, 1]; after < last;) {
     const page = await readOutput(key, after, context, {});
-    if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? '' : page;
+    if (isProblem<Refusal>(page)) return KEEPS_NONE.has(page.code) ? await gapIfExpired(key, context) : page;
     items.push(...page.items);
-    for (const { number, closedBy } of page.parts) if (!kept.has(closedBy)) repeated.add(number);
+    for (const { number, closedBy } of page.parts) closers.set(number, closedBy);
     isCut ||= page.first > after + 1;
     [after, last] = [page.first - 1 + page.items.length, page.last];
   }
-  for (const item of items) if (isDiscard(item)) repeated.add(item.part);
-  const texts = items.filter(({ part }) => !repeated.has(part)).map((item) => JSON.stringify(item));
+  const discarded = new Set(items.filter(isDiscard).map(({ part }) => part));
+  const [entries, steps] = [new Set(journal.map(entryHash)), new Set(journal.map(({ name }) => name))];
+  const hasCheckpoint = checkpoint !== '' && checkpoint !== '{}';
+  // A part is not listed if it is an early one of many, or precedes a checkpoint.
+  const isSkipped = ({ part, step }: OutputItem): boolean =>
+    closers.has(part) ? entries.has(closers.get(part) ?? OPEN) : hasCheckpoint || part === 0 || step === '' || steps.has(step);
+  const texts = items
+    .filter((item) => !discarded.has(item.part) && isSkipped(item))
+    .map((item) => JSON.stringify({ ...item, closedBy: closers.get(item.part) }));
   let bytes = 0;
   const dropped = texts.findLastIndex((text) => (bytes += Buffer.byteLength(text) + 1) > bytesMax);
   const all = [...(isCut || dropped >= 0 ? [JSON.stringify(discardOf(0))] : []), ...texts.slice(dropped + 1)];
   return all.length === 0 ? '' : `[${all.join()}]`;
+}
+
+async function gapIfExpired(key: bigint, context: ServiceContext): Promise<string | Refusal> {
+  const hasExpired = await hasOutputExpired(key, context);
+  if (isProblem<Refusal>(hasExpired)) return hasExpired;
+  return hasExpired ? JSON.stringify([discardOf(0)]) : '';
+}
+
+/** For an ended instance whose output the engine lacks. Only a history knows that there was any. It checks no permission. */
+export async function hasOutputExpired(key: bigint, context: ServiceContext): Promise<boolean | Refusal> {
+  if (!hasHistory(context) || (context.cluster.upgrade?.level ?? 0) < PARTS_LEVEL) return false;
+  const hasExpired = await new RunHistory(context, operations.followRun, {}).hasOutputExpired(key);
+  return isProblem<Refusal>(hasExpired) && KEEPS_NONE.has(hasExpired.code) ? false : hasExpired;
 }

@@ -17,6 +17,7 @@ import { NO_HISTORY } from '../dispatch/queries.ts';
 import { enqueueCommand } from '../enqueue/enqueue-command.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec, type Message } from '../requests/command-codec.ts';
+import { callDigestOf } from '../requests/input-digest.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { checkedTenant, checkedVariables } from '../requests/request-fields.ts';
 import { requestIdRefusal } from '../requests/request-id.ts';
@@ -70,6 +71,7 @@ const steps: Omit<CommandSteps<Sending, SendToRunResponse>, 'name'> = {
       reachesFailed: nameUnderEdition !== undefined,
       variables,
       requestId,
+      inputDigest: callDigestOf(requestId, messageName, variables),
     });
     return { valueType: 'RUN', intent: 'SEND', key, value };
   },
@@ -193,7 +195,7 @@ async function sendToFailedAway(request: SendToRunRequest, target: Target, conte
 async function nextKeyOf(target: Target, context: ServiceContext, requester: Requester): Promise<string | Refusal | undefined> {
   const item = await inHistory(target, new RunHistory(context, operations.sendToRun, requester));
   if (!isProblem<Refusal>(item) && item !== undefined)
-    return item.nextKey ?? (item.isOpen && target.id ? item.processInstanceKey : undefined);
+    return item.nextKey || (item.isOpen && target.id ? item.processInstanceKey : undefined);
   if (item !== undefined && item !== NO_HISTORY) return item;
   const kept = target.id ? undefined : await new FailedRuns(context, operations.sendToRun, requester).find(target);
   return isProblem<Refusal>(kept) ? kept : kept?.nextKey;

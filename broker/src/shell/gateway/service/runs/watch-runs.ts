@@ -201,7 +201,7 @@ class Watch {
     return [{ cursor, run }];
   }
 
-  /** Sends the runs that were deleted or replaced by their retry. Must precede the move of the cursor, so that none is left behind it. */
+  /** Sends the runs that were deleted, have expired, or have got a new key. Must precede the move of the cursor, so that none is left behind it. */
   async #sendRemovals(partition: number, lastPosition: number): Promise<Refusal | undefined> {
     const [shown, sentPosition = 0] = [this.#view?.shown, this.#removedAt.get(partition)];
     if (shown === undefined || lastPosition <= sentPosition) return undefined;
