@@ -126,7 +126,7 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   };
   const firstEnqueuedAtMs = BigInt(options.firstEnqueuedAt > 0 ? options.firstEnqueuedAt : run.enqueuedAt);
   const waits = journal.flatMap(({ wait, occurrence }, index) => (wait === undefined || occurrence === 0 ? [] : { ...wait, index }));
-  const request = { job, journal, waits, checkpoint, jobId, formerKey: BigInt(key), firstEnqueuedAtMs, output: '', waits: [] };
+  const request = { job, journal, waits, checkpoint, jobId, formerKey: BigInt(key), firstEnqueuedAtMs, output: '' };
   if (journal.length > 0 && jobId !== '') {
     const output = await keptOutput(BigInt(key), source, REQUEST_BYTES_MAX - RunToRestart.encode(request).finish().length, context);
     if (isProblem<Refusal>(output)) return { ...output, isUnwritten: true };
