@@ -131,3 +131,23 @@ async def test_a_blocking_watch_sees_a_change_and_resumes(broker: TestBroker) ->
             assert next(run for run in runs if run and run.key == missed.key).state == "canceled"
 
     await asyncio.to_thread(watch)
+
+
+async def test_a_checkpoint_keeps_the_output_before_it(broker: TestBroker) -> None:
+    client = broker.client
+    worker = Worker(client)
+
+    @worker.task("paged")
+    async def paged(job: Job[Any]) -> None:
+        first = job.variables.get("next", 0)
+        for page in range(first, 6):
+            await job.emit(str(page))
+            if page == 4 and first == 0:
+                raise OSError("no paper")
+            job.progress({"next": page + 1})
+
+    async with worker:
+        run = await client.enqueue("paged", backoff=(0.001, 0.001))
+        events = [event async for event in client.runs.events(run)]
+    discarded = {event.part for event in events if event.kind == "discard"}
+    assert [one.name for one in outputs(events) if one.part not in discarded] == list("012345")
