@@ -41,6 +41,9 @@ func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.
 		TimeoutMs:         millis.Optional(o.Timeout), DelayMs: millis.Optional(o.Delay),
 		KeepCompletedMs: millis.Optional(cmp.Or(o.KeepCompleted, job.KeepCompleted)), KeepFailedMs: millis.Optional(cmp.Or(o.KeepFailed, job.KeepFailed)),
 	}
+	if job.OnExhausted == 0 {
+		entry.EndIsDefault = new(true)
+	}
 	if !o.At.IsZero() {
 		entry.AtMs = proto.Int64(max(0, o.At.UnixMilli()))
 	}

@@ -77,6 +77,17 @@ test('it applies to the runs of a schedule, unless that has its own options', as
   expect(seen).toEqual(['2,incident', '5,fail']);
 });
 
+test.each([
+  [undefined, true],
+  ['fail', false],
+] as const)('a call whose onExhausted is %s leaves the child an incident: %s', async (onExhausted, hasIncident) => {
+  const { broker, client, serve } = await start({ attempts: 1, onExhausted: 'incident' });
+  serve();
+  await client.enqueue('caller', { onExhausted });
+  await broker.advance('1s');
+  expect(await Array.fromAsync(client.runs.list({ job: 'pay-out' }))).toMatchObject([{ state: 'failed', hasIncident }]);
+});
+
 test('below their feature level, a command loses its hints and keeps the rest', () => {
   const commandWith = (unsetOptions: number, inputDigest: string) => {
     const value = processInstanceCreation.codec.complete({ enqueued: jobOptions.complete({ attempts: 3, unsetOptions }), inputDigest });

@@ -131,6 +131,7 @@ function callOfJob(
     backoffFromMs: msOf(backoff.from),
     backoffToMs: msOf(backoff.to),
     failWhenExhausted: onExhausted === 'fail',
+    endIsDefault: (options.onExhausted ?? defaults.onExhausted) === undefined || undefined,
     queue: options.queue ?? defaults.queue,
     delayMs: delay === undefined ? undefined : delayMs(delay, "'at'"),
     atMs: options.at === undefined ? undefined : Math.max(0, Number(timeToWire(options.at, 'at'))),

@@ -93,6 +93,8 @@ export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
         readonly backoffToMs?: number | undefined;
         readonly priority?: number | undefined;
         readonly failWhenExhausted?: boolean | undefined;
+        /** The handler has not chosen `failWhenExhausted`, so the definition of a worker may choose otherwise. */
+        readonly endIsDefault?: boolean | undefined;
         readonly queue?: string | undefined;
         readonly delayMs?: number | undefined;
         readonly atMs?: number | undefined;
@@ -256,6 +258,7 @@ function callToWire(entry: Extract<NewJournalEntry, { readonly kind: 'call' }>):
     backoffFromMs: int64(entry.backoffFromMs) ?? 0n,
     backoffToMs: int64(entry.backoffToMs) ?? 0n,
     failWhenExhausted: entry.failWhenExhausted,
+    endIsDefault: entry.endIsDefault,
     queue: entry.queue,
     delayMs: int64(entry.delayMs),
     atMs: int64(entry.atMs),

@@ -66,6 +66,8 @@ def call_of(
         )
     defaults = {name: one for name in _OF_DEFINITION if (one := getattr(called, name)) is not None}
     call = _with_options({"on_exhausted": on_exhausted} | defaults | given)
+    if "on_exhausted" not in defaults | given:
+        call.end_is_default = True
     tries = options_to_wire(called)
     call.job_type, call.attempts, call.priority = called.type, tries.attempts, tries.priority
     call.backoff_from_ms, call.backoff_to_ms = tries.backoff_from_ms, tries.backoff_to_ms
@@ -120,7 +122,8 @@ def _digest_of(texts: list[str]) -> int:
 def once(job: NewJob, step_id: str, tenant_id: str, on_exhausted: OnExhausted) -> NewJob:
     """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
     chosen = definition_of(job.job, job)
-    end = chosen.on_exhausted or on_exhausted
+    # The usual default stays unset, so that the definition of a worker can replace it.
+    end = chosen.on_exhausted or (None if on_exhausted == "fail" else on_exhausted)
     job = replace(job, tenant_id=chosen.tenant_id or tenant_id, on_exhausted=end)
     naming = (job.id, job.request_id, job.sequence, job.if_exists, chosen.debounce)
     if any(one is not None for one in naming):

@@ -90,6 +90,7 @@ impl CallOptions {
             backoff_to_ms: options.backoff_to_ms.unwrap_or(0),
             priority: options.priority,
             fail_when_exhausted: self.call.fail_when_exhausted.or(options.fail_when_exhausted),
+            end_is_default: options.end_is_default.filter(|_| self.call.fail_when_exhausted.is_none()),
             keep_completed_ms: self.call.keep_completed_ms.or(options.keep_completed_ms),
             keep_failed_ms: self.call.keep_failed_ms.or(options.keep_failed_ms),
             queue: self.call.queue.or(job.queue),

@@ -133,7 +133,8 @@ function callOf(call: proto.CallEntry): Members {
   const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
   const jobOptions = {
     ...jobOptionsOf({ ...call, ...given, priority }, call.queue),
-    unsetOptions: unsetOptionsOf({ ...given, endIsDefault: call.endIsDefault }),
+    // The handler of an old journal relies on its own default, the incident.
+    unsetOptions: unsetOptionsOf({ ...given, endIsDefault: call.endIsDefault && call.failWhenExhausted }),
     delayMs: lengthMs(call.delayMs ?? 0n),
     atMs: dateMs(call.atMs),
   };

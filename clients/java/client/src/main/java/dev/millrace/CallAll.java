@@ -64,7 +64,7 @@ final class CallAll<O> {
     }
     var part =
         CallAllEntry.newBuilder()
-            .setCall(Entries.target(job, null))
+            .setCall(Entries.target(job, null, true))
             .setTotal(inputs.size())
             .setConcurrency(concurrency)
             .setDigest(digest);

@@ -127,15 +127,13 @@ final class Entries {
   }
 
   static NewEntry.Builder call(Json json, NewJob<?> job, Duration timeout, boolean failsByDefault) {
-    var call = target(job, timeout).setVariables(json.encodeCall(job.input, job.keys()));
-    if (!call.hasFailWhenExhausted()) {
-      call.setFailWhenExhausted(failsByDefault);
-    }
+    var call = target(job, timeout, failsByDefault);
+    call.setVariables(json.encodeCall(job.input, job.keys()));
     return NewEntry.newBuilder().setCall(call);
   }
 
   /** The job and the options of a call, without its input. */
-  static CallEntry.Builder target(NewJob<?> job, Duration timeout) {
+  static CallEntry.Builder target(NewJob<?> job, Duration timeout, boolean failsByDefault) {
     job.refuseEnqueueOptions();
     var wire = job.request;
     if (!wire.getId().isEmpty() || wire.getDebounceMs() != 0) {
@@ -147,6 +145,9 @@ final class Entries {
       throw new IllegalArgumentException("expected at least 1 attempt");
     }
     var call = optionalFields(job).setJobType(wire.getType());
+    if (!call.hasFailWhenExhausted()) {
+      call.setFailWhenExhausted(failsByDefault).setEndIsDefault(true);
+    }
     if (timeout != null) {
       call.setTimeoutMs(Math.max(1, timeout.toMillis()));
     }

@@ -585,9 +585,6 @@ public final class Job {
       Consumer<NewJob<O>> options)
       throws InterruptedException {
     var each = job.job(null);
-    if (!job.options.hasFailWhenExhausted()) {
-      each.failWhenExhausted(true);
-    }
     options.accept(each);
     return steps().callAll(name, itemKey, new CallAll<>(json, each, inputs, concurrency));
   }
