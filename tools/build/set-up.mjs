@@ -130,6 +130,8 @@ async function bundleStart() {
 async function bundle() {
   const inputs = [
     ...listFiles(['packages/page', 'packages/bpmn/src', 'proto/src/duration.ts'], (path) => /\.(tsx?|css|html|json)$/.test(path)),
+    // The page shares FEEL, the model reader and the summaries with the broker.
+    ...listFiles([...['feel', 'model', 'protocol'].map((name) => `broker/src/core/${name}`), 'broker/src/summaries'], isSource),
     'package-lock.json',
   ];
   if (isFresh('bundle', inputs, ['broker/page/index.html'])) return true;
