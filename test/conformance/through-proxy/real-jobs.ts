@@ -8,7 +8,7 @@ import {
   type GatewayClient,
 } from '@millrace/proto/gateway';
 import { INSTRUCTIONS } from '../../../packages/conformance/src/scenario.ts';
-import { JobStore } from '../../../workers/src/testing/fault-gateway/job-store.ts';
+import type { ScriptedJobs } from '../../../workers/src/testing/fault-gateway/scripted-jobs.ts';
 
 export const PROCESS_ID = 'conformance';
 /** Jobs that wait of a type whose jobs never run out. */
@@ -24,7 +24,7 @@ interface HeldJob {
 }
 
 /** Scenarios know a job by the number that `add` returns, and workers by its real key. */
-export class RealJobs extends JobStore {
+export class RealJobs implements ScriptedJobs {
   /** The real keys of all jobs that the worker got. */
   readonly numbers = new Map<bigint, number>();
   /** Why instances could not be created or canceled. */
@@ -49,23 +49,22 @@ export class RealJobs extends JobStore {
   #heldMax = 0;
 
   constructor(gateway: GatewayClient) {
-    super();
     this.#gateway = gateway;
   }
 
-  override get leased(): number {
+  get leased(): number {
     return this.#unexpired().length;
   }
 
-  override get ended(): number {
+  get ended(): number {
     return this.#ended;
   }
 
-  override get leasedMax(): number {
+  get leasedMax(): number {
     return this.#heldMax;
   }
 
-  override add(type: string, variables: object | string = {}, headers?: Readonly<Record<string, string>>): bigint {
+  add(type: string, variables: object | string = {}, headers?: Readonly<Record<string, string>>): bigint {
     const number = ++this.#added;
     if (headers) this.#headers.set(number, JSON.stringify(headers));
     const text = typeof variables === 'string' ? variables : JSON.stringify(variables);
@@ -86,12 +85,12 @@ export class RealJobs extends JobStore {
     return BigInt(number);
   }
 
-  override addEndless(type: string, variables: object | string = {}): void {
+  addEndless(type: string, variables: object | string = {}): void {
     this.#refill = () => void this.add(type, variables);
     for (let count = 0; count < ENDLESS_STOCK; count++) this.#refill();
   }
 
-  override cancel(numbers: readonly bigint[]): void {
+  cancel(numbers: readonly bigint[]): void {
     for (const { key, processInstanceKey } of numbers.flatMap((number) => this.#handedOut.get(Number(number)) ?? [])) {
       this.#held.delete(key);
       this.#gateway.cancelProcessInstance(CancelProcessInstanceRequest.create({ processInstanceKey }), (error) => {
@@ -100,12 +99,12 @@ export class RealJobs extends JobStore {
     }
   }
 
-  override cancelWhenLeased(number: bigint): void {
+  cancelWhenLeased(number: bigint): void {
     if (this.#handedOut.has(Number(number))) this.cancel([number]);
     else this.#canceledOnArrival.add(Number(number));
   }
 
-  override putBack(number: bigint, retries: number): boolean {
+  putBack(number: bigint, retries: number): boolean {
     const jobKey = this.#handedOut.get(Number(number))?.key;
     if (jobKey === undefined) return false;
     this.#held.delete(jobKey);
@@ -126,9 +125,8 @@ export class RealJobs extends JobStore {
     return String(this.numbers.get(key) ?? key);
   }
 
-  override close(): void {
+  stopRefilling(): void {
     this.#refill = undefined;
-    super.close();
   }
 
   /** Resolves when all jobs that were added exist. */

@@ -15,16 +15,12 @@ import {
 import * as wire from '@millrace/proto/gateway';
 import { AttemptsClient, type SaveCheckpointRequest } from '@millrace/proto/v1/attempts';
 import { JobStreamClient } from '@millrace/proto/v1/job_stream';
-import {
-  attemptRulesOf,
-  behaviorNow,
-  gatewayCalls,
-  loggedFailure,
-  loggedToken,
-} from '../../../workers/src/testing/fault-gateway/gateway-calls.ts';
+import { attemptRulesOf, gatewayCalls, loggedFailure, loggedToken } from '../../../workers/src/testing/fault-gateway/gateway-calls.ts';
+import { behaviorNow } from '../../../workers/src/testing/fault-gateway/gateway-state.ts';
 import { jobStreamCalls } from '../../../workers/src/testing/fault-gateway/job-stream-calls.ts';
 import { type RecordedGateway, serveScript } from '../../../workers/src/testing/fault-gateway/recorded-gateway.ts';
 import type { Rpc, Script } from '../../../workers/src/testing/fault-gateway/script.ts';
+import { openJobs } from '../../../workers/src/testing/fault-gateway/scripted-jobs.ts';
 import { createWireLog } from '../../../workers/src/testing/fault-gateway/wire-log.ts';
 import { type Effect, RealJobs } from './real-jobs.ts';
 import { passEnd, type RelayState, statusName } from './relayed-stream.ts';
@@ -41,7 +37,7 @@ export async function startRelay(address: string, script: Script): Promise<Relay
   // A connection of its own, as each worker has.
   const gateway = new wire.GatewayClient(address, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 });
   const streams = new JobStreamClient(address, credentials.createInsecure(), { channelOverride: gateway.getChannel() });
-  const state: RelayState = { script, store: new RealJobs(gateway), log: createWireLog() };
+  const state: RelayState = { script, store: openJobs().store, jobs: new RealJobs(gateway), log: createWireLog() };
   const relayed: Partial<Record<Rpc, Handler>> = {
     ...outcomeCalls(state, gateway),
     ActivateJobs: (call) => poll(state, gateway, call),
@@ -56,13 +52,14 @@ export async function startRelay(address: string, script: Script): Promise<Relay
     calls[name] = (call, reply) => (isFault() ? scripted[name] : relay)?.(call, reply);
   }
   const served = await serveScript(state, calls as UntypedServiceImplementation);
-  await state.store.created();
+  await state.jobs.created();
   return {
     ...served,
-    jobs: state.store,
+    jobs: state.jobs,
     async close() {
+      state.jobs.stopRefilling();
       await served.close();
-      await state.store.created();
+      await state.jobs.created();
       gateway.close();
     },
   };
@@ -79,7 +76,7 @@ function checkpointCalls(address: string, gateway: wire.GatewayClient): Record<s
   };
 }
 
-function outcomeCalls({ store, log }: RelayState, gateway: wire.GatewayClient): Partial<Record<Rpc, Handler>> {
+function outcomeCalls({ jobs, log }: RelayState, gateway: wire.GatewayClient): Partial<Record<Rpc, Handler>> {
   const relay =
     <Request extends { jobKey: bigint; jobLeaseToken?: string | undefined }>(
       rpc: Rpc,
@@ -88,8 +85,8 @@ function outcomeCalls({ store, log }: RelayState, gateway: wire.GatewayClient): 
     ): Handler =>
     ({ request }: ServerUnaryCall<Request, object>, reply: sendUnaryData<object>) => {
       const [effect, logged] = read(request);
-      const { end } = log.begin(rpc, { jobKey: store.loggedKey(request.jobKey), ...logged, ...loggedToken(request.jobLeaseToken) });
-      const settled = store.settle(request.jobKey, effect);
+      const { end } = log.begin(rpc, { jobKey: jobs.loggedKey(request.jobKey), ...logged, ...loggedToken(request.jobLeaseToken) });
+      const settled = jobs.settle(request.jobKey, effect);
       send(request, (error, response) => {
         settled(error === null);
         end(statusName(error?.code ?? status.OK));
@@ -130,10 +127,10 @@ function poll(
   const behaviour = behaviorNow(state, 'ActivateJobs');
   const send = (waitMs: bigint): void => {
     if (logged.call.end !== undefined) return;
-    const real = gateway.activateJobs({ ...call.request, type: state.store.realType(type), requestTimeout: waitMs }, call.metadata);
+    const real = gateway.activateJobs({ ...call.request, type: state.jobs.realType(type), requestTimeout: waitMs }, call.metadata);
     real.on('data', ({ jobs }: wire.ActivateJobsResponse) => {
       logged.call.jobs += jobs.length;
-      call.write({ jobs: jobs.map((job) => state.store.handOut(job)) });
+      call.write({ jobs: jobs.map((job) => state.jobs.handOut(job)) });
     });
     passEnd(real, call, logged.end, behaviour);
   };
@@ -149,11 +146,11 @@ function push(
 ): void {
   const { type } = call.request;
   const logged = state.log.begin('StreamActivatedJobs', { type, ...attemptRulesOf(call.metadata) });
-  const request = { ...call.request, type: state.store.realType(type) };
+  const request = { ...call.request, type: state.jobs.realType(type) };
   const real: ClientReadableStream<wire.ActivatedJob> = gateway.streamActivatedJobs(request, call.metadata);
   real.on('data', (job: wire.ActivatedJob) => {
     logged.call.jobs += 1;
-    call.write(state.store.handOut(job));
+    call.write(state.jobs.handOut(job));
   });
   passEnd(real, call, logged.end, behaviorNow(state, 'StreamActivatedJobs'));
 }

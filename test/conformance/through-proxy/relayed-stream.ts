@@ -1,12 +1,12 @@
 /** What the relayed streams share: their headers and their end. */
 import type { EventEmitter } from 'node:events';
 import { type ClientReadableStream, type Metadata, type ServerWritableStream, type ServiceError, status } from '@grpc/grpc-js';
-import { type GatewayState, refusal } from '../../../workers/src/testing/fault-gateway/gateway-calls.ts';
+import { type GatewayState, refusal } from '../../../workers/src/testing/fault-gateway/gateway-state.ts';
 import type { RpcBehavior, ScriptStatus } from '../../../workers/src/testing/fault-gateway/script.ts';
 import type { RealJobs } from './real-jobs.ts';
 
 export interface RelayState extends GatewayState {
-  readonly store: RealJobs;
+  readonly jobs: RealJobs;
 }
 
 export type EndInLog = (status: ScriptStatus | 'OK' | 'cancelled by client') => void;

@@ -1,7 +1,7 @@
 /** Passes our job stream on to a real gateway. Outcomes are recorded as the calls that they stand for. */
 import { type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { type JobStreamClient, type Outcome, type OutcomeResult, type WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
-import { behaviorNow } from '../../../workers/src/testing/fault-gateway/gateway-calls.ts';
+import { behaviorNow } from '../../../workers/src/testing/fault-gateway/gateway-state.ts';
 import { callOf, scriptedRefusal } from '../../../workers/src/testing/fault-gateway/job-stream-calls.ts';
 import type { Effect } from './real-jobs.ts';
 import { passEnd, type RelayState, statusName } from './relayed-stream.ts';
@@ -13,7 +13,7 @@ interface Pending {
 }
 
 export function relayWork(state: RelayState, client: JobStreamClient, call: ServerDuplexStream<WorkRequest, WorkResponse>): void {
-  const { store, log } = state;
+  const { log } = state;
   const types: string[] = [];
   const request: Record<string, unknown> = { types };
   const logged = log.begin('Work', request);
@@ -21,10 +21,10 @@ export function relayWork(state: RelayState, client: JobStreamClient, call: Serv
   const batches = new Map<bigint, readonly Pending[]>();
   const answer = (frame: WorkResponse): void => {
     const { jobs, results, revoked } = frame;
-    if (revoked !== undefined) revoked.jobKeys = revoked.jobKeys.map((key) => store.shownKey(key));
+    if (revoked !== undefined) revoked.jobKeys = revoked.jobKeys.map((key) => state.jobs.shownKey(key));
     if (jobs !== undefined) {
       logged.call.jobs += jobs.jobs.length;
-      jobs.jobs = jobs.jobs.map((job) => store.handOut(job));
+      jobs.jobs = jobs.jobs.map((job) => state.jobs.handOut(job));
     } else if (results !== undefined) {
       const given = results.results;
       results.results = (batches.get(results.batch) ?? []).flatMap(({ refusal, ended }) => {
@@ -41,7 +41,7 @@ export function relayWork(state: RelayState, client: JobStreamClient, call: Serv
     if (subscribe !== undefined) {
       types.push(subscribe.type);
       Object.assign(request, subscribe.attempts);
-      subscribe.type = store.realType(subscribe.type);
+      subscribe.type = state.jobs.realType(subscribe.type);
     } else if (outcomes !== undefined) {
       if (behaviorNow(state, 'CompleteJob').kind === 'silent') return;
       const pending = outcomes.outcomes.map((outcome) => begin(state, outcome));
@@ -59,8 +59,8 @@ export function relayWork(state: RelayState, client: JobStreamClient, call: Serv
 function begin(state: RelayState, outcome: Outcome): Pending {
   const { jobKey } = outcome;
   const [rpc, request] = callOf(outcome);
-  const logged = rpc && state.log.begin(rpc, { jobKey: state.store.loggedKey(jobKey), ...request });
-  const settled = state.store.settle(jobKey, effectOf(outcome));
+  const logged = rpc && state.log.begin(rpc, { jobKey: state.jobs.loggedKey(jobKey), ...request });
+  const settled = state.jobs.settle(jobKey, effectOf(outcome));
   const refused = scriptedRefusal(state, outcome);
   return {
     refusal: refused && { jobKey, code: status[refused], message: `scripted ${refused}`, deadlineMs: 0n },

@@ -17,9 +17,9 @@ import {
 } from '../connection/gateway.ts';
 import { messageOf } from '../job/errors.ts';
 import { pause, type Timing } from '../time/timing.ts';
+import { type JobConsumer, JobStore } from './job-store.ts';
 import { MemoryJobStream } from './memory-job-stream.ts';
-import { type JobConsumer, MemoryJobs } from './memory-jobs.ts';
-import type { StepAnswers } from './memory-journal.ts';
+import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
 import { stored } from './stored-variables.ts';
 
 /** A command that a worker sent. */
@@ -87,7 +87,7 @@ export function createMemoryGateway(timing: Timing, options: MemoryGatewayOption
 class InMemoryGateway implements MemoryGateway {
   readonly #timing: Timing;
   readonly #options: MemoryGatewayOptions;
-  readonly #jobs: MemoryJobs;
+  readonly #jobs: JobStore;
   readonly #faults = new Map<GatewayPart, Status | 'hang'>();
   readonly #jobStreams = new Map<MemoryJobStream, JobStreamEvents>();
   readonly #pushStreams = new Set<(error?: GatewayError) => void>();
@@ -102,12 +102,12 @@ class InMemoryGateway implements MemoryGateway {
   constructor(timing: Timing, options: MemoryGatewayOptions) {
     this.#timing = timing;
     this.#options = options;
-    this.#jobs = new MemoryJobs(timing, options.leases ?? false, options.steps);
+    this.#jobs = new JobStore(timing, { firstKey: 1_001, endsLeases: options.leases ?? false, isFenced: options.steps !== undefined });
     if (options.jobStream !== undefined) this.openJobStream = async (events) => this.#openJobStream(events);
   }
 
   get heldMax(): number {
-    return this.#jobs.heldMax;
+    return this.#jobs.leasedMax;
   }
 
   get credits(): number {
@@ -129,7 +129,7 @@ class InMemoryGateway implements MemoryGateway {
   }
 
   revoke(jobKeys: readonly string[]): void {
-    this.#jobs.revoke(jobKeys);
+    this.#jobs.cancel(jobKeys);
     for (const events of this.#jobStreams.values()) events.onRevoked(jobKeys, 'canceled');
   }
 
@@ -137,12 +137,12 @@ class InMemoryGateway implements MemoryGateway {
     const { type, jobsMax, waitMs, tenantIds } = request;
     this.polls.push({ atMs: this.#timing.now(), type, jobsMax, waitMs, tenantIds });
     await this.#failIfAsked('poll', limits);
-    const jobs = this.#jobs.take(request, jobsMax);
+    const jobs = this.#jobs.lease(request, jobsMax);
     if (jobs.length > 0) return onJobs(jobs);
     if (waitMs < 0) return;
     const done = new AbortController();
     const stopWaiting = this.#jobs.onAvailable(() => {
-      const available = this.#jobs.take(request, jobsMax);
+      const available = this.#jobs.lease(request, jobsMax);
       if (available.length === 0) return;
       stopWaiting();
       done.abort();
@@ -161,7 +161,7 @@ class InMemoryGateway implements MemoryGateway {
     const end = (error?: GatewayError) => {
       if (hasEnded) return;
       hasEnded = true;
-      this.#jobs.removeConsumer(consumer);
+      this.#jobs.consumers.delete(consumer);
       this.#pushStreams.delete(end);
       sink.onEnd(error);
     };
@@ -169,11 +169,11 @@ class InMemoryGateway implements MemoryGateway {
     this.#timing.soon(() => {
       if (status && status !== 'hang') return end(new GatewayError(status, 'no stream'));
       // Zeebe's stream carries only jobs that become available later.
-      this.#jobs.addConsumer(consumer);
+      this.#jobs.consumers.add(consumer);
       this.#pushStreams.add(end);
     });
     const deliverAll = () => {
-      while (isReading && !hasEnded && this.#jobs.hasConsumer(consumer) && this.#jobs.waiting(type) > 0) this.#jobs.deliver();
+      while (isReading && !hasEnded && this.#jobs.consumers.has(consumer) && this.#jobs.waiting(type) > 0) this.#jobs.deliver();
     };
     return {
       pause() {
@@ -194,17 +194,22 @@ class InMemoryGateway implements MemoryGateway {
 
   async extendLease(jobKey: string, leaseMs: number, limits: CallLimits): Promise<void> {
     await this.#failIfAsked('extend', limits);
-    if (!this.#jobs.isHeld(jobKey)) throw new GatewayError('NOT_FOUND', 'no such job');
+    if (!this.#jobs.isLeased(jobKey)) throw new GatewayError('NOT_FOUND', 'no such job');
     this.#extendLease(jobKey, leaseMs);
   }
 
   async writeJournal(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal> {
     await this.#failIfAsked('command', limits);
-    return this.#jobs.writeJournal(request);
+    const { steps } = this.#options;
+    if (!steps) throw new GatewayError('UNIMPLEMENTED', 'This gateway has no journals: give it the option `steps`');
+    const key = String(request.jobKey);
+    if (!this.#jobs.isLatestToken(key, request.leaseToken))
+      throw new GatewayError('NOT_FOUND', `Expected job ${key}, but no such job was found`);
+    return this.#jobs.writeJournal(key, this.#jobs.journals.get(key) ?? new MemoryJournal(steps, () => this.#timing.now()), request);
   }
 
   readonly readOutcomes: NonNullable<JobGateway['readOutcomes']> = async (request) =>
-    this.#jobs.journalOf(request.jobKey)?.outcomes(request) ?? [];
+    this.#jobs.journals.get(request.jobKey)?.outcomes(request) ?? [];
 
   async close(): Promise<void> {
     this.endStreams();
@@ -252,12 +257,18 @@ class InMemoryGateway implements MemoryGateway {
     }
     // Tests compare whole commands, and a stack trace changes with every edit.
     const { stackTrace: _, ...command }: JobCommand & { readonly stackTrace?: string | undefined } = sent;
-    this.commands.push({ jobKey, command, atMs: this.#timing.now(), taken: this.#jobs.isHeld(jobKey) });
-    this.#jobs.apply(jobKey, command);
+    this.commands.push({ jobKey, command, atMs: this.#timing.now(), taken: this.#jobs.isLeased(jobKey) });
+    const returns = command.kind === 'giveBack' || (command.kind === 'fail' && command.retries > 0);
+    const job = returns ? this.#jobs.release(jobKey) : undefined;
+    if (returns && job) {
+      const afterMs = command.kind === 'fail' && command.backoffMs > 0 ? command.backoffMs : undefined;
+      this.#jobs.offer({ ...job, retries: command.retries }, { afterMs, isFirst: true });
+    } else if (!this.#jobs.end(jobKey))
+      throw new GatewayError('NOT_FOUND', `Expected to ${command.kind} job ${jobKey}, but no such job was found`);
   }
 
   #extendLease(jobKey: string, leaseMs: number): void {
-    this.#jobs.extendLease(jobKey, leaseMs);
+    this.#jobs.extend(jobKey, leaseMs);
     this.extended.push({ jobKey, atMs: this.#timing.now() });
   }
 }

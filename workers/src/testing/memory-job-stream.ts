@@ -9,7 +9,7 @@ import {
   type Subscription,
 } from '../connection/gateway.ts';
 import { pause, type Timing } from '../time/timing.ts';
-import type { JobConsumer, MemoryJobs } from './memory-jobs.ts';
+import type { JobConsumer, JobStore } from './job-store.ts';
 
 /** Subscriptions on one stream, at most; as at the broker. */
 const SUBSCRIPTIONS_MAX = 256;
@@ -17,7 +17,7 @@ const SUBSCRIPTIONS_MAX = 256;
 /** What a stream needs of its gateway. */
 export interface MemoryJobStreamContext {
   readonly timing: Timing;
-  readonly jobs: MemoryJobs;
+  readonly jobs: JobStore;
   /** Ends the stream at once with this status. */
   readonly refusal: Status | undefined;
   /** Credits that a subscription keeps at most. */
@@ -52,7 +52,7 @@ export class MemoryJobStream implements JobStream {
 
   /** Ends the stream; undefined means in order. */
   close(error?: GatewayError): void {
-    for (const subscription of this.#subscriptions) this.#context.jobs.removeConsumer(subscription);
+    for (const subscription of this.#subscriptions) this.#context.jobs.consumers.delete(subscription);
     this.#subscriptions.clear();
     this.#context.onEnd(this);
     this.#resolveClosed(error);
@@ -66,7 +66,7 @@ export class MemoryJobStream implements JobStream {
     if (this.#subscriptions.size >= SUBSCRIPTIONS_MAX) throw new GatewayError('RESOURCE_EXHAUSTED', 'too many subscriptions on one stream');
     const subscription = new MemorySubscription(request, onJobs, this.#context, () => this.#subscriptions.delete(subscription));
     this.#subscriptions.add(subscription);
-    this.#context.jobs.addConsumer(subscription);
+    this.#context.jobs.consumers.add(subscription);
     return subscription;
   }
 
@@ -137,7 +137,7 @@ class MemorySubscription implements JobStreamSubscription, JobConsumer {
   }
 
   async unsubscribe(): Promise<void> {
-    this.#context.jobs.removeConsumer(this);
+    this.#context.jobs.consumers.delete(this);
     this.#onEnd();
     // The confirmation comes behind the jobs that are on their way.
     const { timing, delayMs } = this.#context;

@@ -1,7 +1,7 @@
 /** The service for checkpoints and hand-overs as a scripted gateway serves it. */
 import type { ServerUnaryCall, sendUnaryData, UntypedServiceImplementation } from '@grpc/grpc-js';
 import type { HandOverJobRequest, SaveCheckpointRequest } from '@millrace/proto/v1/attempts';
-import { type GatewayState, refusal } from './gateway-calls.ts';
+import { type GatewayState, refusal } from './gateway-state.ts';
 
 /** The handlers of the service. A gateway without the job stream does not have it. */
 export function attemptCalls(state: GatewayState): UntypedServiceImplementation {
@@ -9,10 +9,10 @@ export function attemptCalls(state: GatewayState): UntypedServiceImplementation 
     <Request extends HandOverJobRequest>(act: (request: Request) => boolean) =>
     ({ request }: ServerUnaryCall<Request, object>, reply: sendUnaryData<object>): void => {
       if (!state.script.jobStream) return reply(refusal('UNIMPLEMENTED'));
-      reply(state.store.accepts(request.jobKey, request.leaseToken) && act(request) ? null : refusal('NOT_FOUND'), {});
+      reply(state.store.accepts(String(request.jobKey), request.leaseToken) && act(request) ? null : refusal('NOT_FOUND'), {});
     };
   return {
-    saveCheckpoint: fenced(({ jobKey, variables }: SaveCheckpointRequest) => state.store.saveCheckpoint(jobKey, variables)),
+    saveCheckpoint: fenced(({ jobKey, variables }: SaveCheckpointRequest) => state.store.saveCheckpoint(String(jobKey), variables)),
     handOverJob: fenced(() => true),
   };
 }

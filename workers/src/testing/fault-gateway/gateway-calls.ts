@@ -4,7 +4,6 @@ import {
   type ServerUnaryCall,
   type ServerWritableStream,
   type sendUnaryData,
-  status,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import {
@@ -25,16 +24,11 @@ import {
   type UpdateJobTimeoutRequest,
   UpdateJobTimeoutResponse,
 } from '@millrace/proto/gateway';
-import { elementKeyOf, type JobStore, jobKeyOf, type StoredJob } from './job-store.ts';
-import { behaviorAt, type Rpc, type RpcBehavior, type Script, type ScriptStatus } from './script.ts';
-import type { WireLog } from './wire-log.ts';
-
-/** What the calls of a gateway share. */
-export interface GatewayState {
-  script: Script;
-  readonly store: JobStore;
-  readonly log: WireLog;
-}
+import type { RawJob } from '../../connection/gateway.ts';
+import { behaviorNow, type GatewayState, refusal } from './gateway-state.ts';
+import type { Rpc, ScriptStatus } from './script.ts';
+import { elementKeyOf, jobKeyOf } from './scripted-jobs.ts';
+import { openStream } from './stream-faults.ts';
 
 /** Wait of a poll that does not say how long, in milliseconds. */
 const POLL_DEFAULT_MS = 10_000;
@@ -46,13 +40,6 @@ const TOPOLOGY = TopologyResponse.fromPartial({
   replicationFactor: 1,
   gatewayVersion: '8.6.0',
 });
-
-/** The behaviour of an RPC now. */
-export const behaviorNow = ({ script, log }: GatewayState, rpc: Rpc): RpcBehavior => behaviorAt(script, rpc, log.sinceMs());
-
-/** A status as grpc-js has it. */
-export const refusal = (name: ScriptStatus) =>
-  Object.assign(new Error(`scripted ${name}`), { code: status[name], details: `scripted ${name}` });
 
 /** What the log notes of the header by which a poll or a push stream asks for lease tokens. */
 export function attemptRulesOf(metadata: Metadata): { readonly lostLeasesMax?: number } {
@@ -72,23 +59,23 @@ export function loggedFailure({ retries, errorMessage, retryBackOff }: FailJobRe
 const isFenced = ({ script }: GatewayState, metadata: Metadata): boolean =>
   script.jobStream === true && attemptRulesOf(metadata).lostLeasesMax !== undefined;
 
-/** A leased job as it goes over the wire. */
-export function jobToWire(job: StoredJob, worker: string): ActivatedJob {
-  const { headers = '{}' } = job;
+/** A job as it goes over the wire, when it has just been leased for `leaseMs` milliseconds. */
+export function jobToWire(job: RawJob, worker: string, leaseMs: bigint): ActivatedJob {
+  const key = BigInt(job.key);
   return ActivatedJob.fromPartial({
-    key: job.key,
+    key,
     type: job.type,
     processInstanceKey: 1n,
     bpmnProcessId: 'scripted',
     processDefinitionVersion: 1,
     processDefinitionKey: 2n,
     elementId: 'task',
-    elementInstanceKey: elementKeyOf(job.key),
-    customHeaders: job.withJournal?.(headers) ?? headers,
+    elementInstanceKey: elementKeyOf(key),
+    customHeaders: job.headersJson,
     worker,
     retries: job.retries,
-    deadline: BigInt(job.deadlineMs),
-    variables: job.variables,
+    deadline: BigInt(Date.now()) + leaseMs,
+    variables: job.variablesJson,
     tenantId: '<default>',
     jobLeaseToken: job.leaseToken,
   });
@@ -96,7 +83,7 @@ export function jobToWire(job: StoredJob, worker: string): ActivatedJob {
 
 /** The handlers of the service. */
 export function gatewayCalls(state: GatewayState): UntypedServiceImplementation {
-  const { store, log } = state;
+  const { store, jobs, log } = state;
 
   /** An RPC that ends a job or says something about it. */
   const jobCall =
@@ -112,7 +99,7 @@ export function gatewayCalls(state: GatewayState): UntypedServiceImplementation 
       call.on('cancelled', () => end('cancelled by client'));
       const behaviour = behaviorNow(state, rpc);
       if (behaviour.kind === 'silent') return;
-      const isDone = behaviour.kind !== 'refuse' && store.accepts(jobKey, jobLeaseToken) && act(call.request);
+      const isDone = behaviour.kind !== 'refuse' && store.accepts(String(jobKey), jobLeaseToken) && act(call.request);
       const name: ScriptStatus | undefined = behaviour.kind === 'refuse' ? behaviour.status : isDone ? undefined : 'NOT_FOUND';
       end(name ?? 'OK');
       if (name) reply(refusal(name));
@@ -129,29 +116,29 @@ export function gatewayCalls(state: GatewayState): UntypedServiceImplementation 
     completeJob: jobCall(
       'CompleteJob',
       ({ jobKey, variables }: CompleteJobRequest) => ({ jobKey: String(jobKey), variables }),
-      ({ jobKey }) => store.end(jobKey),
+      ({ jobKey }) => store.end(String(jobKey)),
       CompleteJobResponse.fromPartial({}),
     ),
     failJob: jobCall(
       'FailJob',
       (request: FailJobRequest) => ({ jobKey: String(request.jobKey), ...loggedFailure(request) }),
-      ({ jobKey, retries, retryBackOff }) => store.putBack(jobKey, retries, Number(retryBackOff)),
+      ({ jobKey, retries, retryBackOff }) => jobs.putBack(jobKey, retries, Number(retryBackOff)),
       FailJobResponse.fromPartial({}),
     ),
     throwError: jobCall(
       'ThrowError',
       ({ jobKey, errorCode }: ThrowErrorRequest) => ({ jobKey: String(jobKey), errorCode }),
-      ({ jobKey }) => store.end(jobKey),
+      ({ jobKey }) => store.end(String(jobKey)),
       ThrowErrorResponse.fromPartial({}),
     ),
     updateJobTimeout: jobCall(
       'UpdateJobTimeout',
       ({ jobKey, timeout }: UpdateJobTimeoutRequest) => ({ jobKey: String(jobKey), timeoutMs: Number(timeout) }),
-      ({ jobKey, timeout }) => store.extend(jobKey, Number(timeout)),
+      ({ jobKey, timeout }) => store.extend(String(jobKey), Number(timeout)),
       UpdateJobTimeoutResponse.fromPartial({}),
     ),
     setVariables: ({ request }: ServerUnaryCall<SetVariablesRequest, SetVariablesResponse>, reply: sendUnaryData<SetVariablesResponse>) => {
-      const isSaved = request.local && store.saveCheckpoint(jobKeyOf(request.elementInstanceKey), request.variables);
+      const isSaved = request.local && store.saveCheckpoint(String(jobKeyOf(request.elementInstanceKey)), request.variables);
       reply(isSaved ? null : refusal('NOT_FOUND'), SetVariablesResponse.fromPartial({}));
     },
     activateJobs: (call: ServerWritableStream<ActivateJobsRequest, ActivateJobsResponse>) => activateJobs(state, call),
@@ -168,82 +155,47 @@ function unimplemented(): UntypedServiceImplementation {
 
 /** A long poll. */
 function activateJobs(state: GatewayState, call: ServerWritableStream<ActivateJobsRequest, ActivateJobsResponse>): void {
-  const { store, log } = state;
-  const { type, worker, maxJobsToActivate, timeout, requestTimeout } = call.request;
+  const { type, worker, maxJobsToActivate: max, timeout, requestTimeout } = call.request;
   const waitMs = Number(requestTimeout) === 0 ? POLL_DEFAULT_MS : Number(requestTimeout);
-  const { call: seen, end } = log.begin('ActivateJobs', { type, max: maxJobsToActivate, waitMs, ...attemptRulesOf(call.metadata) });
-  const behaviour = behaviorNow(state, 'ActivateJobs');
-  const parked: { timer?: NodeJS.Timeout; forget?: () => void } = {};
-  const close = () => {
-    clearTimeout(parked.timer);
-    parked.forget?.();
-  };
-  call.on('cancelled', () => {
-    close();
-    end('cancelled by client');
-  });
-  if (behaviour.kind === 'silent') return;
-  if (behaviour.kind === 'refuse' || behaviour.kind === 'empty') {
-    end(behaviour.kind === 'empty' ? 'OK' : behaviour.status);
-    if (behaviour.kind === 'empty') call.end();
-    else call.emit('error', refusal(behaviour.status));
-    return;
-  }
-  /** Answers if there are jobs, or if it has to. */
-  const answer = (last: boolean): void => {
+  const stream = openStream(state, 'ActivateJobs', call, { type, max, waitMs, ...attemptRulesOf(call.metadata) });
+  if (!stream) return;
+  const { seen, behavior, untilEnd, close } = stream;
+  /** Answers if there are jobs, or if the wait is over. */
+  const answer = (isOver: boolean): void => {
     if (seen.end) return;
-    const jobs = store.lease(type, maxJobsToActivate, Number(timeout), isFenced(state, call.metadata));
-    if (jobs.length === 0 && !last) return;
-    close();
+    const jobs = state.store.lease({ type, leaseMs: Number(timeout) }, max, isFenced(state, call.metadata));
+    if (jobs.length === 0 && !isOver) return;
     seen.jobs = jobs.length;
-    if (jobs.length > 0) call.write(ActivateJobsResponse.fromPartial({ jobs: jobs.map((job) => jobToWire(job, worker)) }));
-    end('OK');
-    call.end();
+    if (jobs.length > 0) call.write(ActivateJobsResponse.fromPartial({ jobs: jobs.map((job) => jobToWire(job, worker, timeout)) }));
+    close('OK');
   };
-  const late = behaviour.kind === 'late' ? behaviour.byMs : 0;
-  parked.timer = setTimeout(() => answer(true), Math.max(0, waitMs) + late);
-  if (late > 0) return;
-  parked.forget = store.onAvailable(() => answer(false));
+  const lateMs = behavior.kind === 'late' ? behavior.byMs : 0;
+  untilEnd.adopt(setTimeout(answer, Math.max(0, waitMs) + lateMs, true), clearTimeout);
+  if (lateMs > 0) return;
+  untilEnd.defer(state.store.onAvailable(() => answer(false)));
   answer(waitMs < 0);
 }
 
 /** Zeebe's job stream: it carries what becomes available, not what waits already. */
 function streamJobs(state: GatewayState, call: ServerWritableStream<StreamActivatedJobsRequest, ActivatedJob>): void {
-  const { store, log } = state;
   const { type, worker, timeout } = call.request;
-  const { call: seen, end } = log.begin('StreamActivatedJobs', { type, ...attemptRulesOf(call.metadata) });
-  const behaviour = behaviorNow(state, 'StreamActivatedJobs');
-  let forget = () => {};
-  let timer: NodeJS.Timeout | undefined;
-  const close = (name: ScriptStatus | 'OK') => {
-    if (seen.end) return;
-    clearTimeout(timer);
-    forget();
-    end(name);
-    if (name === 'OK') call.end();
-    else call.emit('error', refusal(name));
-  };
-  call.on('cancelled', () => {
-    clearTimeout(timer);
-    forget();
-    end('cancelled by client');
-  });
-  if (behaviour.kind === 'refuse') return close(behaviour.status);
-  if (behaviour.kind === 'end-streams') timer = setTimeout(() => close(behaviour.status), behaviour.afterMs);
-  let roomy = true;
+  const stream = openStream(state, 'StreamActivatedJobs', call, { type, ...attemptRulesOf(call.metadata) });
+  if (!stream) return;
+  const { seen, untilEnd } = stream;
+  let hasRoom = true;
   const push = () => {
-    while (roomy && !seen.end) {
-      const [job] = store.lease(type, 1, Number(timeout), isFenced(state, call.metadata));
+    while (hasRoom && !seen.end) {
+      const [job] = state.store.lease({ type, leaseMs: Number(timeout) }, 1, isFenced(state, call.metadata));
       if (!job) return;
       seen.jobs += 1;
-      roomy = call.write(jobToWire(job, worker));
+      hasRoom = call.write(jobToWire(job, worker, timeout));
     }
   };
   call.on('drain', () => {
-    roomy = true;
+    hasRoom = true;
     push();
   });
-  forget = store.onAvailable(push);
+  untilEnd.defer(state.store.onAvailable(push));
   // Headers at once, so that a client can tell an open stream from a slow one.
   call.sendMetadata(call.metadata.clone());
 }

@@ -8,9 +8,12 @@ import {
   type WorkRequest,
   WorkResponse,
 } from '@millrace/proto/v1/job_stream';
-import { behaviorNow, type GatewayState, jobToWire, loggedToken, refusal } from './gateway-calls.ts';
-import type { JobStore, StoredJob } from './job-store.ts';
+import type { RawJob } from '../../connection/gateway.ts';
+import type { JobStore } from '../job-store.ts';
+import { jobToWire, loggedToken } from './gateway-calls.ts';
+import { behaviorNow, type GatewayState } from './gateway-state.ts';
 import type { Rpc, ScriptStatus } from './script.ts';
+import { openStream } from './stream-faults.ts';
 
 interface Subscriber {
   readonly request: Subscribe;
@@ -28,32 +31,14 @@ export function jobStreamCalls(state: GatewayState): UntypedServiceImplementatio
 }
 
 function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkResponse>): void {
-  const { store, log } = state;
+  const { store } = state;
   const types: string[] = [];
   const request: Record<string, unknown> = { types };
-  const { call: seen, end } = log.begin('Work', request);
-  const behaviour = behaviorNow(state, 'Work');
+  const stream = openStream(state, 'Work', call, request);
+  if (!stream) return;
+  const { seen, untilEnd, close } = stream;
   const subscribers = new Map<number, Subscriber>();
   const pool = { credits: 0 };
-  let timer: NodeJS.Timeout | undefined;
-  let forget = () => {};
-  const close = (name: ScriptStatus | 'OK') => {
-    if (seen.end) return;
-    clearTimeout(timer);
-    forget();
-    end(name);
-    if (name === 'OK') call.end();
-    else call.emit('error', refusal(name));
-  };
-  call.on('error', () => {});
-  call.on('cancelled', () => {
-    clearTimeout(timer);
-    forget();
-    end('cancelled by client');
-  });
-  if (behaviour.kind === 'refuse') return close(behaviour.status);
-  if (behaviour.kind === 'silent') return;
-  if (behaviour.kind === 'end-streams') timer = setTimeout(() => close(behaviour.status), behaviour.afterMs);
 
   const deliver = () => {
     for (const [subscription, subscriber] of subscribers) {
@@ -61,7 +46,7 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
       if (jobs.length === 0) continue;
       subscriber.sequence += 1n;
       seen.jobs += jobs.length;
-      const wire = jobs.map((job) => jobToWire(job, subscriber.request.worker));
+      const wire = jobs.map((job) => jobToWire(job, subscriber.request.worker, subscriber.request.leaseMs));
       call.write(WorkResponse.fromPartial({ jobs: { subscription, sequence: subscriber.sequence, jobs: wire, waiting: 0 } }));
     }
   };
@@ -90,17 +75,10 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
     deliver();
   });
   call.on('end', () => close('OK'));
-  forget = followJobs(store, call, deliver);
-}
-
-/** Lets a stream hear of new and canceled jobs. Returns how to end that. */
-function followJobs(store: JobStore, call: ServerDuplexStream<WorkRequest, WorkResponse>, deliver: () => void): () => void {
-  const revoke = (keys: readonly bigint[]) =>
-    call.write(WorkResponse.fromPartial({ revoked: { jobKeys: [...keys], reason: JobsRevoked_Reason.REASON_CANCELED } }));
-  const stops = [store.onAvailable(deliver), store.onCanceled(revoke)];
-  return () => {
-    for (const stop of stops) stop();
-  };
+  const revoke = (keys: readonly string[]) =>
+    call.write(WorkResponse.fromPartial({ revoked: { jobKeys: keys.map(BigInt), reason: JobsRevoked_Reason.REASON_CANCELED } }));
+  untilEnd.defer(store.onAvailable(deliver));
+  untilEnd.defer(store.onCanceled(revoke));
 }
 
 function settle(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkResponse>, { batch, outcomes }: OutcomeBatch): void {
@@ -109,19 +87,19 @@ function settle(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkR
     const name = scriptedRefusal(state, outcome);
     const [rpc, request] = callOf(outcome);
     if (rpc) state.log.begin(rpc, { jobKey: String(outcome.jobKey), ...request }).end(name ?? 'OK');
-    const code = name ? status[name] : act(state.store, outcome) ? 0 : status.NOT_FOUND;
+    const code = name ? status[name] : act(state, outcome) ? 0 : status.NOT_FOUND;
     return { jobKey: outcome.jobKey, code, message: name ? `scripted ${name}` : '', deadlineMs: 0n };
   });
   call.write(WorkResponse.fromPartial({ results: { batch, results } }));
 }
 
 /** Leases as many jobs as the credits allow. Subscriptions of the pool are served in their order, without shares. */
-function leaseFor(store: JobStore, subscriber: Subscriber, pool: { credits: number }): StoredJob[] {
+function leaseFor(store: JobStore, subscriber: Subscriber, pool: { credits: number }): RawJob[] {
   const { type, leaseMs, pool: membership, attempts } = subscriber.request;
   const weight = membership ? membership.weight || 1 : 0;
   const usesOwn = membership?.limited ?? true;
   const room = Math.min(usesOwn ? subscriber.credits : CREDITS_MAX, membership ? Math.floor(pool.credits / weight) : CREDITS_MAX);
-  const jobs = room < 1 ? [] : store.lease(type, room, Number(leaseMs), attempts !== undefined);
+  const jobs = room < 1 ? [] : store.lease({ type, leaseMs: Number(leaseMs) }, room, attempts !== undefined);
   if (usesOwn) subscriber.credits -= jobs.length;
   pool.credits -= jobs.length * weight;
   return jobs;
@@ -143,9 +121,10 @@ export function callOf({ complete, fail, throwError, extendLease, leaseToken }: 
 }
 
 /** Applies one outcome. Returns false when the job is gone, or has another attempt. */
-function act(store: JobStore, { jobKey, leaseToken, extendLease, fail, giveBack }: Outcome): boolean {
-  if (!store.accepts(jobKey, leaseToken)) return false;
-  if (extendLease) return store.extend(jobKey, Number(extendLease.leaseMs));
-  if (fail) return store.putBack(jobKey, fail.retries, Number(fail.backoffMs));
-  return giveBack ? store.putBack(jobKey, 3, 0) : store.end(jobKey);
+function act({ store, jobs }: GatewayState, { jobKey, leaseToken, extendLease, fail, giveBack }: Outcome): boolean {
+  const key = String(jobKey);
+  if (!store.accepts(key, leaseToken)) return false;
+  if (extendLease) return store.extend(key, Number(extendLease.leaseMs));
+  if (fail) return jobs.putBack(jobKey, fail.retries, Number(fail.backoffMs));
+  return giveBack ? jobs.putBack(jobKey, 3, 0) : store.end(key);
 }

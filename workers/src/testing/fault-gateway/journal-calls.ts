@@ -4,10 +4,8 @@ import type { ServerUnaryCall, sendUnaryData, UntypedServiceImplementation } fro
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import type { NewEntry, WriteJournalRequest, WriteJournalResponse } from '@millrace/proto/v1/journal';
 import type { ReportProgressRequest } from '@millrace/proto/v1/progress';
-import { CUT_OFF_SUFFIX } from '../../steps/names.ts';
 import { entryToWire, MemoryJournal } from '../memory-journal.ts';
-import { type GatewayState, refusal } from './gateway-calls.ts';
-import type { StoredJob } from './job-store.ts';
+import { type GatewayState, refusal } from './gateway-state.ts';
 
 /** What a scripted gateway keeps of one job's steps. Its clock stands still. */
 export interface RecordedJournal {
@@ -31,8 +29,8 @@ class JobJournal implements RecordedJournal {
   readonly #state: GatewayState;
   readonly #memory: MemoryJournal;
   #nowMs = Date.now();
-  /** The job as it was parked last. Its token is valid until the next activation. */
-  #parked: { readonly job: StoredJob; readonly leaseToken: string } | undefined;
+  /** The token with which the job was parked last. It is valid until the next activation. */
+  #parkedToken: string | undefined;
 
   constructor(state: GatewayState) {
     this.#state = state;
@@ -52,21 +50,19 @@ class JobJournal implements RecordedJournal {
     this.#memory.settleDue();
   }
 
-  /** The job, if the token is that of its present attempt. */
-  jobOf(key: bigint, leaseToken: string): StoredJob | undefined {
-    const job = this.#state.store.leasedJob(key) ?? (this.#parked?.leaseToken === leaseToken ? this.#parked.job : undefined);
-    return job?.leaseToken === leaseToken.replace(CUT_OFF_SUFFIX, '') ? job : undefined;
+  /** Whether the token is that of the job's present attempt. */
+  accepts(key: string, leaseToken: string): boolean {
+    const { store } = this.#state;
+    return store.isLatestToken(key, leaseToken) && (store.isLeased(key) || this.#parkedToken === leaseToken);
   }
 
-  write(job: StoredJob, request: WriteJournalRequest): WriteJournalResponse {
-    job.withJournal = (headers) => this.#memory.headersJson(headers);
+  write(request: WriteJournalRequest): WriteJournalResponse {
     const entries = request.entries.map((entry) => ({ ...entryFromWire(entry), edition: entry.edition, race: entry.race }));
-    const { settled, parked, nextDueInMs, edition } = this.#memory.write({ ...request, entries });
-    if (parked && this.#state.store.leasedJob(job.key)) {
-      this.#parked = { job, leaseToken: request.leaseToken };
-      this.#memory.onWake = this.#state.store.park(job);
-      this.#memory.settleDue();
-    }
+    const { settled, parked, nextDueInMs, edition } = this.#state.store.writeJournal(String(request.jobKey), this.#memory, {
+      ...request,
+      entries,
+    });
+    if (parked) this.#parkedToken = request.leaseToken;
     return { settled: settled.map(entryToWire), parked, edition, nextDueInMs: nextDueInMs === undefined ? undefined : BigInt(nextDueInMs) };
   }
 
@@ -84,21 +80,17 @@ export function journalCalls(state: GatewayState): {
   readonly journalOf: (jobKey: bigint) => RecordedJournal;
 } {
   const journals = new Map<bigint, JobJournal>();
-  const journalOf = (jobKey: bigint): JobJournal => {
-    const journal = journals.get(jobKey) ?? new JobJournal(state);
-    journals.set(jobKey, journal);
-    return journal;
-  };
+  const journalOf = (jobKey: bigint): JobJournal => journals.getOrInsertComputed(jobKey, () => new JobJournal(state));
   const fenced =
-    <Request extends { jobKey: bigint; leaseToken: string }>(act: (journal: JobJournal, job: StoredJob, request: Request) => object) =>
+    <Request extends { jobKey: bigint; leaseToken: string }>(act: (journal: JobJournal, request: Request) => object) =>
     ({ request }: ServerUnaryCall<Request, object>, reply: sendUnaryData<object>): void => {
       if (!state.script.steps) return reply(refusal('UNIMPLEMENTED'));
       const journal = journalOf(request.jobKey);
-      const job = journal.jobOf(request.jobKey, request.leaseToken);
-      reply(job ? null : refusal('NOT_FOUND'), job && act(journal, job, request));
+      if (journal.accepts(String(request.jobKey), request.leaseToken)) reply(null, act(journal, request));
+      else reply(refusal('NOT_FOUND'));
     };
-  const writeJournal = fenced<WriteJournalRequest>((journal, job, request) => journal.write(job, request));
-  const reportProgress = fenced<ReportProgressRequest>((journal, _job, request) => journal.report(request));
+  const writeJournal = fenced<WriteJournalRequest>((journal, request) => journal.write(request));
+  const reportProgress = fenced<ReportProgressRequest>((journal, request) => journal.report(request));
   return { calls: { writeJournal, reportProgress }, journalOf };
 }
 

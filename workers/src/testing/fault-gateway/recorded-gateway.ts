@@ -8,12 +8,13 @@ import { JournalService } from '@millrace/proto/v1/journal';
 import { ProgressService } from '@millrace/proto/v1/progress';
 import { RunsService } from '@millrace/proto/v1/runs';
 import { attemptCalls } from './attempt-calls.ts';
-import { type GatewayState, gatewayCalls, refusal } from './gateway-calls.ts';
-import { JobStore } from './job-store.ts';
+import { gatewayCalls } from './gateway-calls.ts';
+import { type GatewayState, refusal } from './gateway-state.ts';
 import { jobStreamCalls } from './job-stream-calls.ts';
 import { journalCalls, type RecordedJournal } from './journal-calls.ts';
 import { runCalls } from './run-calls.ts';
 import type { Rpc, Script } from './script.ts';
+import { openJobs, type ScriptedJobs } from './scripted-jobs.ts';
 import { createWireLog, type WireLog } from './wire-log.ts';
 
 /** A running scripted gateway. */
@@ -21,7 +22,7 @@ export interface RecordedGateway {
   /** Where it listens, 127.0.0.1:port. */
   readonly address: string;
   readonly log: WireLog;
-  readonly jobs: JobStore;
+  readonly jobs: ScriptedJobs;
   /** The journal, progress and log of a job. They stay empty unless the script has `steps`. */
   journalOf?(jobKey: bigint): RecordedJournal;
   /** Replaces the script; phases count from the gateway's start as before. */
@@ -36,7 +37,7 @@ export interface RecordedGateway {
 
 /** Starts a gateway on a free port of the loopback interface. */
 export async function recordedGateway(script: Script = {}): Promise<RecordedGateway> {
-  const state: GatewayState = { script, store: new JobStore(), log: createWireLog() };
+  const state: GatewayState = { script, ...openJobs(), log: createWireLog() };
   const { calls, journalOf } = journalCalls(state);
   const ofRuns = script.runs && runCalls(script.runs);
   const gateway = await serveScript(state, {
@@ -52,15 +53,15 @@ export async function recordedGateway(script: Script = {}): Promise<RecordedGate
 /** Adds the jobs of the script, and serves these handlers of the services that a worker calls. */
 export async function serveScript(state: GatewayState, calls: UntypedServiceImplementation): Promise<RecordedGateway> {
   for (const { type, count, variables } of state.script.jobs ?? []) {
-    if (count === Number.POSITIVE_INFINITY) state.store.addEndless(type, variables);
-    else for (let added = 0; added < count; added += 1) state.store.add(type, variables);
+    if (count === Number.POSITIVE_INFINITY) state.jobs.addEndless(type, variables);
+    else for (let added = 0; added < count; added += 1) state.jobs.add(type, variables);
   }
   let server = await listen(state, calls, 0);
   const { port } = server;
   return {
     address: `127.0.0.1:${port}`,
     log: state.log,
-    jobs: state.store,
+    jobs: state.jobs,
     follow(next) {
       state.script = next;
     },
