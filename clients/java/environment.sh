@@ -22,10 +22,10 @@ compile_contract() {
 # Compiles and packs all modules, unless this clone has done so with the same sources. The classes of the contract are most of the
 # work and seldom change, so all clones share them.
 build() {
-  stamp="client/target/built-$(pwd | digest)-$(sources_digest .)"
+  stamp="client/target/built-$(pwd | digest)-$(sources_digest . ../../proto/gateway ../../proto/millrace/v1)"
   # A class that is newer than the stamp comes from another build. The application is built only by its test.
   if [ -f "$stamp" ] && [ -z "$(find ./*/target -path ./application/target -prune -o -name '*.class' -newer "$stamp" -print)" ]; then return; fi
-  contract="$TOOLS/contract-$(sources_digest pom.xml contract)"
+  contract="$TOOLS/contract-$(sources_digest pom.xml contract ../../proto/gateway ../../proto/millrace/v1)"
   fill_once "$contract" compile_contract
   rm -rf ./*/target
   mkdir contract/target

@@ -45,6 +45,7 @@ const runners: Readonly<Record<string, () => ReturnType<typeof run>>> = {
     const copy = join(tree, 'clients/java');
     const tests = join(copy, 'testing/src/test/java');
     cpSync(sdkOf('java'), copy, { recursive: true, filter: (path) => !['target', 'test'].includes(basename(path)) });
+    for (const folder of ['gateway', 'millrace']) cpSync(join(root, 'proto', folder), join(tree, 'proto', folder), { recursive: true });
     for (const part of ['main', 'test']) cpSync(join(templateOf('java'), 'service/src', part, 'java'), tests, { recursive: true });
     copyFileSync(serviceIn('Service.java'), join(tests, 'Service.java'));
     completeProject(copy);

@@ -88,7 +88,11 @@ async function shipBundledPackages() {
 /** Copies the templates and the SDKs of the other languages into the broker's package. */
 function shipStarters() {
   const sdks = ['go', 'java', 'python', 'rust'].flatMap((language) => filesBelow('clients', language, NOT_OF_SDK));
-  mirror('broker/dist/sdks', new Map(sdks.map((path) => [path, { from: `clients/${path}` }])));
+  const files = new Map(sdks.map((path) => [path, { from: `clients/${path}` }]));
+  // Maven generates Java's classes from these, and a project has no other copy of the contract.
+  for (const path of ['gateway', 'millrace/v1'].flatMap((folder) => filesBelow('proto', folder, /\.(?!proto$)/)))
+    files.set(`java/contract/proto/${path}`, { from: `proto/${path}` });
+  mirror('broker/dist/sdks', files);
   const templates = filesBelow('packages/templates', '', /^README\.md$/);
   mirror('broker/dist/templates', new Map(templates.map((path) => [path, { from: `packages/templates/${path}` }])));
 }

@@ -23,13 +23,16 @@ const { values, positionals } = parseArgs({
   },
 });
 const [task, ...wanted] = positionals;
-const all = readdirSync(join(root, 'clients')).filter((name) => existsSync(join(root, 'clients', name, 'generate.sh')));
+const hasScript = (language, script) => existsSync(join(root, 'clients', language, script));
+const all = readdirSync(join(root, 'clients')).filter((name) => hasScript(name, 'test.sh'));
 const unknown = wanted.filter((name) => !all.includes(name));
 if (unknown.length > 0) {
   console.error(`Expected languages out of ${all.join(', ')}, but got ${unknown.join(', ')}`);
   process.exit(2);
 }
 const languages = wanted.length > 0 ? wanted : all;
+/** The languages whose messages and services are committed. */
+const generated = languages.filter((language) => hasScript(language, 'generate.sh'));
 const tasks = { test, lint, servers, generate: values.check ? findOutdated : generate };
 const minutesMax = values['minutes-max'] === undefined ? undefined : Number(values['minutes-max']);
 const parallel = Number(values.parallel);
@@ -51,7 +54,7 @@ async function generate() {
   if (values['calls-only']) return [];
   const contract = await contractHash();
   const faults = [];
-  for (const language of languages) {
+  for (const language of generated) {
     const verdict = await checks.run(language, ['generate.sh']);
     if (verdict === 'ok') writeFileSync(stampOf(language), `${contract}\n`);
     else if (verdict === 'FAILED') faults.push(language);
@@ -62,7 +65,7 @@ async function generate() {
 /** Finds languages whose code comes from an older contract. It needs no tool chain. */
 async function findOutdated() {
   const contract = await contractHash();
-  const outdated = languages.filter(
+  const outdated = generated.filter(
     (language) => !existsSync(stampOf(language)) || readFileSync(stampOf(language), 'utf8').trim() !== contract,
   );
   for (const language of outdated) console.error(`clients/${language} comes from an older contract: run npm run generate -- clients`);

@@ -152,6 +152,7 @@ async function buildRust({ stage, out, repository }) {
  */
 async function buildJava({ stage, out, repository: { url, issues } }) {
   await copySources('clients/java', stage);
+  await copySources('proto', join(stage, 'contract/proto'));
   for (const [, module] of readFileSync(join(stage, 'pom.xml'), 'utf8').matchAll(/<module>(.+)<\/module>/g))
     cpSync(join(stage, 'LICENSE'), join(stage, `${module}/src/main/resources/META-INF/LICENSE`));
   const inherited = ['connection', 'developerConnection', 'url'].map((name) => `child.scm.${name}.inherit.append.path="false"`);

@@ -15,6 +15,8 @@
 
   <properties>
     <module.name>millrace.contract</module.name>
+    <contract.folder>${project.basedir}/../../../proto</contract.folder>
+    <contract.copy>${project.build.directory}/proto</contract.copy>
   </properties>
 
   <dependencies>
@@ -35,13 +37,45 @@
 
   <build>
     <plugins>
+      <!--
+        Copies the contract, and gives it Java packages of its own: Zeebe's Java client has classes of the usual names, and both must
+        fit into one program. The options `sdk` are left out, because only the generator of typed calls reads them.
+      -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>initialize</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target unless="protobuf.skip">
+                <delete dir="${contract.copy}"/>
+                <copy todir="${contract.copy}" encoding="UTF-8">
+                  <fileset dir="${contract.folder}" includes="gateway/*.proto,millrace/v1/*.proto" excludes="**/options.proto"/>
+                  <filterchain>
+                    <linecontainsregexp negate="true">
+                      <regexp pattern="^option java_|^import .millrace/v1/options.proto|^ *option \(sdk_"/>
+                    </linecontainsregexp>
+                    <replaceregex pattern=" \[\(sdk\).*\];" replace=";"/>
+                    <replaceregex pattern="^package (?:millrace\.)?(gateway|v1)\w*;"
+                                  replace="\0 option java_package = 'dev.millrace.contract.\1'; option java_multiple_files = true;"/>
+                  </filterchain>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protoc>${protobuf.oldest.version}</protoc>
           <sourceDirectories>
-            <sourceDirectory>src/main/proto</sourceDirectory>
+            <sourceDirectory>${contract.copy}</sourceDirectory>
           </sourceDirectories>
           <plugins>
             <plugin kind="binary-maven">
@@ -62,4 +96,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- A copy of the SDK outside the repository, as `millrace init` writes it, brings the contract with it. -->
+    <profile>
+      <id>own-contract</id>
+      <activation>
+        <file>
+          <exists>${basedir}/proto</exists>
+        </file>
+      </activation>
+      <properties>
+        <contract.folder>${project.basedir}/proto</contract.folder>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -63,6 +63,7 @@ it('init --upgrade replaces the copies and their versions, and nothing else', { 
   for (const [path, text] of Object.entries(filesOf(version))) expect(readFileSync(join(project, path), 'utf8')).toBe(text);
   expect(readdirSync(join(project, 'sdk')).sort()).toEqual(['java', `millrace-proto-${version}.tgz`, 'mine.txt']);
   expect(readFileSync(join(project, 'sdk/java/pom.xml'), 'utf8')).toContain(`<version>${version}</version>`);
+  expect(readFileSync(join(project, 'sdk/java/contract/proto/gateway/gateway.proto'), 'utf8')).toContain('service Gateway');
 });
 
 it('init overwrites nothing, and knows its languages', async () => {
