@@ -25,7 +25,7 @@ interface History {
   readonly cluster: JournalCluster;
   readonly ask: (query: Query, visible?: Visible) => Promise<unknown>;
   readonly found: (
-    collection: 'jobs' | 'journalEntries' | 'jobPhases' | 'timers' | 'runs',
+    collection: 'jobs' | 'journalEntries' | 'jobPhases' | 'timers' | 'runs' | 'messageSubscriptions',
     visible?: Visible,
   ) => Promise<readonly object[]>;
   readonly counts: () => Promise<readonly Statistics['jobs']['item'][]>;

@@ -1,6 +1,7 @@
 /** Journals and parked jobs, from the engine to the answers of the history. */
 import { expect, test } from 'vitest';
 import { call, JournalCluster, sleep, step, wait } from '../../../core/engine/testing/journal.suite.ts';
+import { file, message, referring, withBoundary } from '../../../core/model/testing/bpmn-xml.ts';
 import { FILES, journalHistory } from './journal-history.suite.ts';
 
 const started = journalHistory();
@@ -76,6 +77,16 @@ test('a snapshot tells the journals, and ends the entries that it does not have'
   await skipToSnapshot();
   expect(await found('journalEntries')).toMatchObject([{ state: 'WITHDRAWN' }, { state: 'COMPLETED' }, { state: 'OPEN' }]);
   expect(await found('jobs')).toMatchObject([{ isParked: false }, { isParked: true }]);
+});
+
+test('a snapshot ends a subscription that it does not have, also if that has had a message', async () => {
+  const model = file(withBoundary(referring('message', 'm'), { cancelActivity: 'false' }), message('m', 'paid', '="a"'));
+  const { cluster, found, skipToSnapshot } = await started({ cluster: new JournalCluster([model]) });
+  cluster.publish('{}');
+  expect(await found('messageSubscriptions')).toMatchObject([{ messageSubscriptionState: 'CORRELATED' }]);
+  cluster.ask('JOB', 'COMPLETE', cluster.attempt().key);
+  await skipToSnapshot();
+  expect(await found('messageSubscriptions')).toMatchObject([{ messageSubscriptionState: 'DELETED' }]);
 });
 
 test('after a move, only the history of the target has the journal', async () => {

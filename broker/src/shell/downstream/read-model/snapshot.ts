@@ -55,7 +55,9 @@ export function* endSnapshot(nowMs: number): Statements<void> {
   yield change(`UPDATE journal_entry SET state = ${WITHDRAWN}, ended = ? WHERE state = 0 AND ${isGone('journal_entry')}`, [nowMs]);
   yield change(`UPDATE user_task SET state = 5, ended = ? WHERE ended IS NULL AND ${isGone('user_task')}`, [nowMs]);
   yield change(`UPDATE message SET state = 1 WHERE state = 0 AND ${isGone('message')}`);
-  yield change(`UPDATE subscription SET state = 2, updated = ? WHERE state = 0 AND ${isGone('subscription')}`, [nowMs]);
+  yield change(`UPDATE subscription SET state = 2, updated = ? WHERE state != 2 AND consumed IS NULL AND ${isGone('subscription')}`, [
+    nowMs,
+  ]);
   yield change(`UPDATE element_count SET activated = completed + canceled + (SELECT count(*) FROM element
     WHERE element.definition = element_count.definition AND element.element = element_count.element AND state = 0 AND type != ${BODY})`);
   yield change('DELETE FROM present');

@@ -92,12 +92,12 @@ function* spellingsOf(scope: Sql, tests: readonly Test[]): Statements<DocumentMa
  * outside exponents.
  */
 function mayEqual({ plain }: { readonly plain: string }): Sql {
-  const enumValues = new Set(plain.replace(/(?<=\d)[eE][+-]?\d+/g, ' ').match(/[a-zA-Z]+|[1-9]+/g));
-  const longest = [...enumValues].sort((one, other) => other.length - one.length).slice(0, WORDS_MAX);
+  const words = new Set(plain.replace(/(?<=\d)[eE][+-]?\d+/g, ' ').match(/[a-zA-Z]+|[1-9]+/g));
+  const longest = [...words].sort((one, other) => other.length - one.length).slice(0, WORDS_MAX);
   return joined('AND', [
-    ...longest.map((enumValue) => ({
-      text: `(x.plains IS NOT NULL OR instr(${/\d/.test(enumValue) ? "replace(x.document, '.', '')" : 'x.document'}, ?) > 0)`,
-      parameters: [enumValue],
+    ...longest.map((word) => ({
+      text: `(x.plains IS NOT NULL OR instr(${/\d/.test(word) ? "replace(x.document, '.', '')" : 'x.document'}, ?) > 0)`,
+      parameters: [word],
     })),
     { text: `length(${PLAIN}) - length(replace(${PLAIN}, '"', '')) = ?`, parameters: [plain.split('"').length - 1] },
   ]);
