@@ -1,4 +1,7 @@
-"""Writes and reads values for the other SDKs. test/conformance/languages/codec-pairs.ts describes its lines."""
+"""Writes and reads values for the other SDKs.
+
+test/conformance/languages/codec-pairs.ts describes its lines.
+"""
 
 import base64
 import json
