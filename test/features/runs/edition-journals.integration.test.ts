@@ -109,7 +109,13 @@ test('the retry of a caller that has ended continues its failed children, and re
   await child.write({ entries: [step('charge', 0)] });
   await child.fail();
   await (await attempt()).fail();
+  const failures = async () => [
+    (await client.runs.count({ job: 'pay' })).failed,
+    (await Array.fromAsync(client.runs.list({ job: 'pay', state: 'failed' }))).length,
+  ];
+  await expect.poll(failures, { timeout: 20_000 }).toEqual([1, 1]);
   await client.runs.retry(key);
+  await expect.poll(failures, { timeout: 20_000 }).toEqual([0, 0]);
   await (await attempt()).write({ entries, park: true });
   const again = await attempt('pay');
   expect(again).toMatchObject({ id: child.id, names: ['charge'], edition: EDITION });
