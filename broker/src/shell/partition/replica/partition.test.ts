@@ -128,7 +128,7 @@ test('a readable value for a sealed variable stays out of the log, also if its i
   const first = await open(directory, 'UTC', 0);
   await first.partition.submit(deploy);
   const variables = '{"iban":{"millrace:codec":{"subject":"17"}}}';
-  const created = await first.partition.submit({ ...create, value: { ...create.value, variables } } as AnyCommand);
+  const created = await first.partition.submit({ ...create, value: { ...create.value, variables } });
   const scopeKey =
     created.kind === 'record' && created.record.valueType === 'PROCESS_INSTANCE_CREATION' ? created.record.value.processInstanceKey : -1;
   await first.close();
