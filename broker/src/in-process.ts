@@ -22,7 +22,7 @@ import { brokerVersion } from './shell/platform/version.ts';
 
 export type { Restraints };
 
-/** An open demand for jobs. */
+/** An open demand for jobs: a worker's poll or subscription at one partition. */
 export interface OpenDemand {
   readonly type: string;
   readonly worker: string;
@@ -48,7 +48,7 @@ export interface InProcessBroker {
   readonly restAddress: string;
   /** All open demands for jobs. */
   demands(): readonly OpenDemand[];
-  /** What suspensions and limits keep back now. */
+  /** The jobs and timers that suspensions and job limits block now. */
   restraints(): Restraints;
   /**
    * Returns the records that were committed since the last call, in log order for each partition. They include the
@@ -82,7 +82,7 @@ export interface InProcessOptions {
 
 /** Size of a segment of the log in memory, in bytes. */
 const SEGMENT_BYTES = 1024 * 1024;
-/** The log of a partition keeps so much that `read` has not returned yet, in bytes. */
+/** Most bytes of log that a partition retains because `read` has not returned them yet. */
 const UNREAD_BYTES_MAX = 256 * SEGMENT_BYTES;
 /** Most records that are read at once. */
 const READ_RECORDS = 1_000;
@@ -141,7 +141,7 @@ async function startInMemory({ partitions = 1, timeZone = 'UTC', history }: InPr
 class Demands {
   readonly open = new Set<() => OpenDemand>();
   readonly #listeners = new Set<() => void>();
-  /** Whether the last list is still right. Undefined: none was made since the last wait began. */
+  /** Whether the last result of `list` is still right. Undefined: `list` was not called since the last wait began. */
   #listed: 'current' | 'outdated' | undefined;
 
   list(): OpenDemand[] {

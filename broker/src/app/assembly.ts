@@ -1,4 +1,7 @@
-/** Starts a list of parts in order, and stops them in reverse. A broker and a gateway are two such lists. */
+/**
+ * Starts and stops a server process. A broker, a gateway, a proxy and a standby are each a list of parts: functions that build one
+ * component, register its stop, and provide it to later parts. The parts start in order and stop in reverse.
+ */
 
 import type { FileAccess } from '../shell/api/access/file-access.ts';
 import type { SecurityFiles } from '../shell/api/access/security-files.ts';
@@ -31,11 +34,11 @@ export type Part = (assembly: Assembly) => void | Promise<void>;
 
 /** What parts provide for later ones. A part that nothing else uses needs no entry. */
 interface Provided {
-  /** Missing: the process does not ask who calls. */
+  /** Missing when authentication is off. */
   access: FileAccess;
   folder: DataFolder;
   member: Member;
-  /** Missing for a single broker, as `credentials`. */
+  /** The connection to the other members of the cluster. A single broker has neither this nor `credentials`. */
   connection: ClusterConnection;
   credentials: MemberCredentials;
   clusterView: LocalClusterView;
@@ -47,10 +50,10 @@ interface Provided {
   archiver: Archiver;
   /** Missing with `--read-model off`. */
   readModel: ReadModel;
-  /** Only in the broker of the test kit. */
+  /** Reads the result of an instance from the log. Only the in-process broker for tests provides it, as it may have no history. */
   outcomeInLog: NonNullable<ServiceContext['outcomeInLog']>;
   gateway: Gateway;
-  /** These two are what a proxy has in place of `member` and `gateway`. */
+  /** A proxy provides `proxy` and `proxyGateway` in place of `member` and `gateway`. */
   proxy: ProxyService;
   proxyGateway: Gateway<ProxyContext>;
   standby: Standby;
@@ -68,7 +71,7 @@ export interface Environment {
   readonly openPartition: OpenPartition;
   /** Connects to another cluster. */
   readonly openChannel: OpenChannel;
-  /** See `BrokerParts`. */
+  /** Called when the broker has stopped for good, because a promoted standby or a restored copy has replaced its cluster. */
   readonly onSuperseded?: (() => void) | undefined;
 }
 
@@ -122,7 +125,7 @@ export class Assembly {
     return value;
   }
 
-  /** The same for what is optional, or comes later. */
+  /** Like {@link get}, but returns undefined for a component that is optional or has not started yet. */
   find<Name extends keyof Provided>(name: Name): Provided[Name] | undefined {
     return this.#provided[name];
   }
@@ -137,7 +140,7 @@ export class Assembly {
     return this.#health.flatMap((components) => components());
   }
 
-  /** A step that fails does not keep the data folder locked or a port open. */
+  /** Goes on after a step that fails, so that the data folder is unlocked and the ports are closed. Then it throws the first error. */
   async #stopAll(): Promise<void> {
     const errors: unknown[] = [];
     for (const stop of this.#stops.toReversed()) {

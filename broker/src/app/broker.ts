@@ -1,4 +1,7 @@
-/** A broker, a gateway and a proxy, each as a list of parts. README.md in this folder says how to add one. */
+/**
+ * Starts a broker, a gateway without data, or a proxy for several clusters. Each is a list of parts: functions that build one component
+ * each, and that start in order and stop in reverse. README.md in this folder says how to add one.
+ */
 
 import type { ReadModel } from '../shell/downstream/read-model/queries.ts';
 import type { OpenPartition } from '../shell/partition/replica/open-options.ts';
@@ -67,7 +70,7 @@ const BROKER: readonly Part[] = [
   archive,
   fleetLink,
   fence,
-  // A part that observes the replicas comes before this one.
+  // Every part that observes the replicas must be listed before `replicas`, which opens them.
   replicas,
   fleetFence,
   singleUpgrade,
@@ -121,7 +124,7 @@ export async function startGateway(config: Config, parts: BrokerParts = {}): Pro
  * have the same id.
  */
 export async function startProxy(config: Config, parts: BrokerParts = {}): Promise<FleetProxy> {
-  // A broker never loads these.
+  // Imported here, so that a broker does not load the code of a proxy.
   const { knownClusters, proxyClientPorts, proxyManagementPort, proxyService } = await import('./parts/proxy.ts');
   const list = [access, exposureChecks, proxyService, proxyManagementPort, knownClusters, proxyClientPorts, securityFiles];
   const assembly = await assemble(list, { ...config, clusterSize: 1, clock: 'system' }, parts);

@@ -1,6 +1,9 @@
 /**
- * Opens the data folder of a broker. A lock keeps other brokers out. The file `broker.json` says
- * which broker wrote the data, so that no other broker and no older version uses it.
+ * Opens the data folder of a broker. A lock keeps other brokers out. The file `broker.json` says which broker wrote the data, so that no
+ * other broker and no older version uses it.
+ *
+ * A timeline is one unbroken history of a cluster: each restore, and each promotion of a standby, begins a new one with a new cluster
+ * identity. The feature level says which records and formats the cluster may write.
  */
 
 import { dirname, join } from 'node:path';
@@ -29,9 +32,9 @@ const IDENTITY = 'broker.json';
 export const LOCK = 'lock';
 /** Folder in which `millrace restore` writes until it is complete. */
 export const UNFINISHED_RESTORE = 'restore.part';
-/** Folder with what only a standby has. */
+/** Folder with the working files of a standby. While it exists without `broker.json`, no broker starts with the data folder. */
 export const STANDBY = 'standby.part';
-/** Folder that a removed partition has until it is deleted. */
+/** The folder of a removed partition is renamed to this before it is deleted, so that the removal is atomic. */
 const REMOVED = 'removed-partition';
 /** Folders of the replicas that were set aside, by the cause. Only an operator deletes them. */
 const ASIDE = { damaged: 'damaged-partitions', outdated: 'set-aside' } as const;
@@ -41,7 +44,7 @@ export const BEFORE_RESTORE = 'before-restore';
 export const FORMER_TIMELINES = 'former-timelines';
 /** The folders with users' data that a broker leaves in its data folder. */
 const CONTENT_FOLDERS = ['partitions', 'exporters', 'processes', ...Object.values(ASIDE), BEFORE_RESTORE, FORMER_TIMELINES, STANDBY];
-/** Partitions whose logs are sampled. The samples are in every hello, about 1 KB for each. */
+/** Most partitions whose logs are sampled. The samples, about 1 KB for each partition, are sent in every handshake between members. */
 const SAMPLED_PARTITIONS_MAX = 16;
 /** Random bytes in the id of a folder. */
 const ID_BYTES = 8;
@@ -59,17 +62,20 @@ interface Identity {
   readonly nodeId: number;
   /** Number of partitions that the cluster began with. */
   readonly partitions: number;
-  /** See `DataFolder.id`. */
+  /** A random id, chosen when the folder is first used. A new id shows that the broker has lost its data. */
   readonly folderId: string;
   /**
    * Whether all partitions of the cluster have existed. From then on, this broker does not begin new
    * ones. Missing in folders of earlier versions.
    */
   readonly isClusterFounded?: boolean;
-  /** See `Provenance`. */
+  /**
+   * The identity of the cluster that the data belongs to. In a cluster that was founded before identities existed, `logSamples` stands in
+   * for it: checksums of some log batches, which differ between clusters.
+   */
   readonly clusterIdentity?: string | undefined;
   readonly logSamples?: LogSamples | undefined;
-  /** Missing unless a standby has written the folder. */
+  /** The timeline that this one has replaced, and the promotion that did so. Missing unless a standby has written the folder. */
   readonly promotedFrom?: PromotedFrom | undefined;
   /** Whether another timeline has replaced this one. No broker starts with such a folder. */
   readonly isSuperseded?: boolean | undefined;
@@ -87,18 +93,21 @@ interface Software {
 /** A data folder that this broker has locked. */
 export interface DataFolder extends ProvenanceStore, LevelStore {
   readonly path: string;
-  /** A random text. It changes when the data of the broker is lost. */
+  /** A random id. It changes when the data of the broker is lost. */
   readonly id: string;
   /** Returns the folder of a partition. */
   partition(id: number): string;
   /** Deletes the folder of a partition. After a crash, the whole folder or nothing of it is there. */
   removePartition(id: number): Promise<void>;
-  /** Moves the folder of a partition to a new place where no broker uses it, and resolves with that place. */
+  /** Moves the folder of a partition to where no broker uses it, and resolves with its new path. */
   setPartitionAside(id: number, cause: keyof typeof ASIDE): Promise<string>;
-  /** See `isClusterFounded` in `broker.json`. */
+  /** Whether all partitions of the cluster have existed. From then on, this broker never founds a partition with an empty log. */
   readonly isClusterFounded: boolean;
   setClusterFounded(): Promise<void>;
-  /** See `broker.json` for these two. */
+  /**
+   * Set if a promoted standby has written the folder. `setSuperseded` marks the cluster as replaced: no broker starts with the folder
+   * again.
+   */
   readonly promotedFrom: PromotedFrom | undefined;
   setSuperseded(): Promise<void>;
   /** Whether an earlier release can still open the folder. Nothing in it may be written before {@link upgrade}. */
@@ -255,7 +264,7 @@ function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, {
   let identity = found;
   let written: Promise<void> = Promise.resolve();
   let stored = found;
-  // One write after the other, because they share a file. After a failure the change is taken back.
+  // Writes are serialized, because they share one file. If a write fails, the change in memory is rolled back.
   const change = (changes: Partial<Identity>): Promise<void> => {
     identity = { ...identity, ...changes };
     const write = async (): Promise<void> => {
@@ -284,7 +293,7 @@ function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, {
       disk.removeDirectory(removed);
     },
     async setPartitionAside(id, cause) {
-      // Without its data, this broker must not begin the partition anew.
+      // Recorded first, or this broker would take the missing data for a new cluster and found the partition again, empty.
       await setClusterFounded();
       return moveAside(disk, partitionFolder(path, id), join(path, ASIDE[cause], String(id)));
     },
@@ -310,7 +319,7 @@ function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, {
   };
 }
 
-/** A folder with the newest records that names no level has not been used yet. */
+/** A folder without a feature level needs no upgrade if it has the newest record format: it is simply unused so far. */
 function needsUpgrade({ recordFormat = 0, level }: StoredIdentity, { min }: LevelRange): boolean {
   return recordFormat < RECORD_FORMAT || (level ?? min) < min;
 }
@@ -325,7 +334,7 @@ async function moveAside(disk: Disk, folder: string, name: string): Promise<stri
   return aside;
 }
 
-/** Completes what the folder knows of its cluster, and refuses replicas of another one. */
+/** Fills in the cluster identity or the log samples if `broker.json` lacks them, and refuses replicas of another cluster. */
 async function withProvenance(
   disk: Disk,
   path: string,
@@ -337,7 +346,7 @@ async function withProvenance(
     const folder = partitionFolder(path, id);
     return { id, folder, identity: readRecord(disk, folder)?.members.configuration.identity };
   });
-  // A broker that crashed may have the identity only in a log. A single broker needs nobody to agree.
+  // After a crash, the identity may be recorded only in a replica. A single broker needs no agreement, and uses its folder id.
   const isAlone = isSingle && !replicas.some(({ folder }) => hasOthers(disk, folder) === true);
   const logged = replicas.find(({ identity }) => identity !== undefined)?.identity;
   const clusterIdentity = found.clusterIdentity ?? logged ?? (isAlone ? found.folderId : undefined);
@@ -346,7 +355,7 @@ async function withProvenance(
     return {
       problem: `${foreign.folder} belongs to another cluster: it has the cluster identity ${foreign.identity}, and the data folder has ${clusterIdentity}. Move it out of the data folder`,
     };
-  // Releases without the Raft file have left only the log.
+  // Replicas in use: those that have voted, and those of early releases, which have a log but no file with Raft's state.
   const used = replicas.filter(({ folder }) => hasVoted(disk, folder) || readRecord(disk, folder) === undefined);
   const needsSamples = clusterIdentity === undefined && found.logSamples === undefined && used.length > 0;
   if (clusterIdentity === found.clusterIdentity && !needsSamples) return found;
@@ -354,7 +363,7 @@ async function withProvenance(
   for (const { id, folder } of needsSamples ? used.slice(0, SAMPLED_PARTITIONS_MAX) : [])
     Object.assign(samples, await sampleLog(disk, folder, id));
   const completed = { ...found, clusterIdentity, logSamples: needsSamples ? samples : found.logSamples };
-  // Otherwise the upgrade writes it.
+  // A folder that needs an upgrade must not be written yet. `upgrade` writes these values later.
   if (!needsUpgrade(found, levels)) await writeIdentity(disk, path, completed);
   return completed;
 }
@@ -381,7 +390,7 @@ async function checkIdentity(
   if (unusable !== undefined) return unusable;
   // A broker that the others have refused has left no data, and may come back with other options.
   if (found === null || (found !== undefined && found.isClusterFounded !== true && partitionIdsIn(disk, path).length === 0)) {
-    // The id stays: that of broker 0 is the identity of a new cluster, and others may have taken it already.
+    // Keep the folder id: broker 0's becomes the identity of a new cluster, and other brokers may have adopted it already.
     const renewed = { ...mark, folderId: found?.folderId ?? folderId };
     await writeIdentity(disk, path, renewed);
     return renewed;
@@ -412,7 +421,7 @@ async function checkIdentity(
   return renewed;
 }
 
-/** Refuses a folder whose timeline has ended, or has not begun. */
+/** Refuses a folder whose cluster was replaced, one with an unfinished restore, and that of a standby that is not promoted. */
 function restoreProblemOf(disk: Disk, path: string, found: StoredIdentity | null | undefined): Problem | undefined {
   if (found !== null) return found?.isSuperseded === true ? supersededProblem(path) : undefined;
   if (disk.fileSize(join(path, UNFINISHED_RESTORE)) !== null)

@@ -1,4 +1,8 @@
-/** Tells a test kit what suspensions and limits keep back. Records do not say so: a job without a permit has none. */
+/**
+ * Tells the test kit which jobs and timers are blocked by suspensions or job limits, by reading the state of the partitions. The log does
+ * not show this, because a job that waits under a limit causes no record. A limit is enforced with permits, which partitions lend to each
+ * other.
+ */
 import { offeredJobs } from '../core/engine/jobs/limits/job-selection.ts';
 import type { State } from '../core/engine/state/state.ts';
 import { wireKey } from '../core/protocol/key.ts';
@@ -7,7 +11,7 @@ import { wireKey } from '../core/protocol/key.ts';
 export interface Restraints {
   /** Keys of the jobs and timers that are set aside until their instances are resumed. */
   readonly suspendedKeys: ReadonlySet<string>;
-  /** When something is next released, or permits are lent or given back, in milliseconds since 1970; Infinity for never. */
+  /** When the next suspended item is released, or permits are next lent or returned, in milliseconds since 1970; Infinity for never. */
   readonly dueAtMs: number;
   /** Whether permits, or requests for them, are on their way between partitions. */
   readonly isExchanging: boolean;

@@ -1,4 +1,7 @@
-/** A standby as a list of parts. It has the settings of the broker that it becomes, and opens only the management port. */
+/**
+ * Starts a standby: a process that keeps a copy of a cluster current from its backup archive, and can be promoted to replace the cluster.
+ * It has the settings of the broker that it then becomes, and opens only the management port.
+ */
 import { join } from 'node:path';
 import { servePages } from '../shell/api/management/management.ts';
 import { standbyPages } from '../shell/api/management/standby-pages.ts';

@@ -5,7 +5,7 @@ export class StartError extends Error {
   override readonly name: string = 'StartError';
 }
 
-/** The same, because of an option that is missing or has a wrong value. */
+/** A {@link StartError} that is caused by a missing or wrong option. */
 export class SettingError extends StartError {
   override readonly name = 'SettingError';
 }

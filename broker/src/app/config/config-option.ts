@@ -1,4 +1,4 @@
-/** The form of an option, and the kinds of values that options have. */
+/** The type that describes a configuration option, and parsers for the common kinds of values. */
 import type { Config } from './config.ts';
 
 /** The option behind each field of `Config`. A file in `options/` has the rows of one subject. */
@@ -46,10 +46,10 @@ export function oneOf<const W extends readonly string[]>(words: W): Pick<ConfigO
   };
 }
 
-/** The password in an address, or in an option of an exporter. The whole address of a chat is one. */
+/** Matches the password in a URL, and the `password` option of an exporter. */
 const PASSWORDS = /(:\/\/[^:/@]*:)[^@]*(?=@)|([?&]password=)[^&]*/g;
 
-/** Returns a value as messages may show it. */
+/** Masks the secrets in a value, so that a message can show it. The URL of a chat webhook is masked entirely, as it is itself a secret. */
 export function withoutPasswords(value: string): string {
   return value.replace(PASSWORDS, '$1$2***').replace(/(webhook\W.*?)https?(:|%3A).*/is, '$1***');
 }

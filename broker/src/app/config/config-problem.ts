@@ -43,7 +43,7 @@ function* archiveProblems({ archive }: Config): Iterable<string> {
   if (isProblem(address)) yield `--archive: ${address.problem}`;
 }
 
-/** The system would say that another program has the port. */
+/** Finds two options with the same port. Otherwise the start would fail with the misleading message that the port is in use. */
 function* portProblems({ port, managementPort, restPort, internalPort, clusterSize }: Config): Iterable<string> {
   const flags = new Map<number, string>();
   const ports = { port, 'management-port': managementPort, 'rest-port': restPort, 'internal-port': clusterSize > 1 ? internalPort : 0 };
@@ -88,7 +88,7 @@ function* clusterProblems(config: Config): Iterable<string> {
     yield 'TLS between brokers needs --internal-tls-certificate, --internal-tls-key and --internal-tls-ca';
 }
 
-/** The processes are a cluster of their own, on this machine only. */
+/** With `--processes`, the processes form a cluster of their own on this machine, which rules out some other options. */
 function* processProblems({ processes, clusterSize, clock, internalTlsCertificate }: Config): Iterable<string> {
   if (processes === 1) return;
   if (clusterSize > 1)
@@ -99,8 +99,8 @@ function* processProblems({ processes, clusterSize, clock, internalTlsCertificat
 }
 
 /**
- * The files of `json-lines` tell the next leader of a partition where to go on. Without them it writes records again. A
- * partition with one replica gets another leader, too, when `millrace admin` moves it.
+ * In a cluster, the exporter `json-lines` needs one folder that all brokers share. A new leader of a partition reads from its files where
+ * to continue, and would otherwise write records twice. This also holds with one replica, because `millrace admin` can move it.
  */
 function* lineFileProblems({ exporter, clusterSize, processes }: Config): Iterable<string> {
   if (clusterSize === 1 && processes === 1) return;

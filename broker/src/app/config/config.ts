@@ -43,9 +43,9 @@ export interface Config {
   readonly clusterName: string;
   readonly contactPoints: readonly string[];
   readonly advertiseHost: string;
-  /** `on`: something in front ends TLS, so credentials may arrive without it. */
+  /** `on`: a reverse proxy in front terminates TLS, so credentials may arrive unencrypted. */
   readonly tlsProxy?: 'on' | 'off';
-  /** `EVERYBODY` or a file. Undefined: everybody on this machine. */
+  /** The file with the secret that other brokers must know, or `everybody` for no secret. Undefined: only this machine may join. */
   readonly clusterSecretFile: string | undefined;
   readonly internalTlsCertificate: string | undefined;
   readonly internalTlsKey: string | undefined;
@@ -63,7 +63,7 @@ export interface Config {
   readonly keepFreePercent?: number | undefined;
   /** A folder, or `s3://bucket/prefix`. Undefined: nothing is backed up. */
   readonly archive?: string | undefined;
-  /** In milliseconds. */
+  /** This and the next two durations are in milliseconds. */
   readonly archiveBaseInterval?: number | undefined;
   readonly archiveKeepLog?: number | undefined;
   readonly archiveKeepBases?: number | undefined;
@@ -74,14 +74,14 @@ export interface Config {
   readonly tlsKey: string | undefined;
   readonly tlsClientCa: string | undefined;
   readonly managementTls: 'on' | 'off';
-  /** `EVERYBODY` or a file. Undefined: everybody on this machine. */
+  /** The access file, `generated` for random passwords, or `everybody` for no authentication. Undefined: only this machine connects. */
   readonly access: string | undefined;
   readonly multiTenancy: 'on' | 'off';
   /** Of a proxy: gateway addresses of its clusters. */
   readonly clusters?: readonly string[] | undefined;
   readonly site?: string | undefined;
   readonly silenceTimeoutMs?: number | undefined;
-  /** Undefined: on if one of the files for it is given. */
+  /** Undefined: on if `fleetTlsCa` or `fleetTlsCertificate` is set. */
   readonly fleetTls?: 'on' | 'off' | undefined;
   readonly fleetTlsCa?: string | undefined;
   readonly fleetTlsCertificate?: string | undefined;
@@ -103,7 +103,7 @@ export interface Config {
 /** Lowest level of the messages that are logged. */
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** Replicas of a partition by default, if there are so many brokers: one may fail. */
+/** Default number of replicas of a partition, if the cluster has that many brokers. With three, one may fail. */
 const REPLICATION_FACTOR_DEFAULT = 3;
 const ENVIRONMENT_PREFIX = 'MILLRACE_';
 /** Environment variables with the same prefix that belong to clients and tools. Only older SDKs read MILLRACE_EDITION. */
@@ -235,7 +235,7 @@ function readFile(path: string | undefined): ReadonlyMap<string, RawValue> {
     const values = [value].flat().map((one: unknown) => one ?? '');
     if (!values.every((one) => typeof one === 'string'))
       throw new ConfigError(`${name} holds keys: write its value as one text, in quotes`);
-    // The limits of `keep` are the parts of one value.
+    // A list such as `keep: [30d, 10GB]` is one value with two limits.
     const texts = key === 'keep' ? [values.join(',')] : values;
     if (option.repeatable !== true && texts.length !== 1)
       throw new ConfigError(`${name} is a list of ${texts.length} values, but takes one: use ${option.expected}`);

@@ -1,4 +1,7 @@
-/** What the brokers of a cluster tell its standbys about their settings. */
+/**
+ * Summarizes the settings that a cluster publishes for its standbys, which are copies at another site that can take over. A standby
+ * compares the summary with its own settings, so that differences are noticed before a promotion.
+ */
 import { isProblem } from '../../core/protocol/problem.ts';
 import { EVERYBODY } from '../../shell/api/access/permissions.ts';
 import type { SiteSettings } from '../../shell/downstream/archive/format/marks.ts';

@@ -1,4 +1,7 @@
-/** Tells the exporters of alerts which job types have no worker, or keep failing. No single record says either. */
+/**
+ * Polls for job types that have no worker or keep failing, and reports them to the exporters that send alerts. The exporters cannot find
+ * this out themselves, because no single record of the log shows it.
+ */
 import { isProblem } from '../../core/protocol/problem.ts';
 import { ALERTS } from '../../shell/downstream/exporters/exporter-spec.ts';
 import type { FailingJobs, UnservedJobs } from '../../shell/downstream/exporters/thread-messages.ts';
@@ -6,7 +9,7 @@ import type { Refusal } from '../../shell/gateway/service/requests/refusal.ts';
 import { parseDurationMs } from '../../shell/platform/duration.ts';
 import type { Assembly } from '../assembly.ts';
 
-/** Longest time between two looks, in milliseconds. */
+/** Longest time between two polls, in milliseconds. */
 const POLL_MS_MAX = 10_000;
 
 export function workerAlerts(assembly: Assembly): void {
@@ -21,7 +24,9 @@ export function workerAlerts(assembly: Assembly): void {
   const waits = threads.map(({ settings: { spec } }) => parseDurationMs(spec.options['noWorkerAfter'] ?? '') || POLL_MS_MAX);
   const lookMs = Math.min(POLL_MS_MAX, ...waits);
 
-  /** The answers cover the cluster, so only the leader of partition 1 asks. */
+  /**
+   * Whether an exporter on this broker wants this kind of alert. The queries cover the cluster, so only the leader of partition 1 polls.
+   */
   const isWanted = (kind: string): boolean =>
     threads.some((thread) => thread.isExporting(1) && thread.settings.spec.options['on']?.includes(kind) !== false);
 

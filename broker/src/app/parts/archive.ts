@@ -1,4 +1,7 @@
-/** The parts that write the archive, and ask the other brokers about theirs. */
+/**
+ * Start-up steps for the archive, which is the continuous backup. They open this broker's archiver, and a cluster-wide view that queries
+ * the archivers of all brokers.
+ */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { ClusterArchive } from '../../shell/downstream/archive/cluster-archive.ts';
@@ -11,10 +14,10 @@ import type { Assembly } from '../assembly.ts';
 import { ARCHIVE_DEFAULTS } from '../config/options/archive.ts';
 import { siteFlagsOf } from '../config/site-flags.ts';
 
-/** Somebody who keeps backups for `6m` probably means months. */
+/** A shorter retention causes a warning: `6m` is six minutes, but was probably meant as months. */
 const USUAL_KEEP_MS_MIN = 3_600_000;
 
-/** A gateway has no replicas, and only asks the brokers. The start does not wait for the store. */
+/** Opens the archiver if `--archive` is set. A gateway has no replicas, so it gets only the view. The start does not wait for the store. */
 export async function archive(assembly: Assembly): Promise<void> {
   const { archive: location } = assembly.environment.config;
   const member = assembly.get('member');
@@ -23,7 +26,7 @@ export async function archive(assembly: Assembly): Promise<void> {
   useArchiver(assembly, location === undefined || member.nodeId === undefined ? undefined : await openArchiver(assembly, location));
 }
 
-/** The same with an archiver that is open. Simulations bring their own. */
+/** Connects an open archiver to the replicas, and provides the cluster-wide view. Simulations pass an archiver of their own. */
 export function useArchiver(assembly: Assembly, own: Archiver | undefined): void {
   const member = assembly.get('member');
   if (own !== undefined) {
@@ -46,7 +49,10 @@ export function useArchiver(assembly: Assembly, own: Archiver | undefined): void
   if (own?.store.isMetered === true) assembly.onStop(assembly.get('archive').watchActivity(own.activity));
 }
 
-/** Comes after the hand-over in the list, so that it runs before it: when all brokers stop, no next leader may follow. */
+/**
+ * At a stop, archives the newest records while this broker still leads, because there may be no next leader if all brokers stop. Steps stop
+ * in reverse order, so this one is listed after `leaderHandOver`.
+ */
 export function lastLogChunks(assembly: Assembly): void {
   assembly.onStop(() => assembly.find('archiver')?.flush());
 }

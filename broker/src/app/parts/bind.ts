@@ -23,7 +23,9 @@ export function isPortInUse(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
 }
 
-/** In a cluster on one machine, each broker has its node id as its offset. So 1 is free only beside a single broker. */
+/**
+ * Suggests a port offset. In a cluster on one machine, each broker uses its node id as offset, so 1 is suggested only to a single broker.
+ */
 function offsetAdvice({ portOffset, clusterSize, nodeId }: Config): string {
   const free = clusterSize === 1 ? 1 : nodeId;
   return portOffset === 0 && free > 0 ? `--port-offset ${free}` : 'another --port-offset';

@@ -1,4 +1,4 @@
-/** The parts of a broker that keep data: its folder and its replicas. */
+/** Steps of a broker's start (`broker.ts` has their order) for its data folder and its replicas, and for work that needs the replicas. */
 import { isProblem } from '../../core/protocol/problem.ts';
 import { raiseAlone } from '../../shell/cluster/replicas/raise-level.ts';
 import { BatchRunner } from '../../shell/gateway/service/batch-operations/batch-runner.ts';
@@ -17,12 +17,12 @@ export async function dataFolder(assembly: Assembly): Promise<void> {
   makeContentPrivate(platform.disk, folder.path, log);
 }
 
-/** Later parts may write to the data folder. The replicas are closed when all of those have stopped. */
+/** Upgrades the data folder if needed; only later steps may write to it. The replicas are closed after all later steps have stopped. */
 export async function storage(assembly: Assembly): Promise<void> {
   const [folder, member] = [assembly.get('folder'), assembly.get('member')];
   assembly.onStop(() => member.replicas.close());
   if (!folder.needsUpgrade) return;
-  // Opening the data migrates it. A folder that the cluster refuses must stay usable for the release that wrote it.
+  // The upgrade cannot be undone, so wait until the cluster accepts this broker. A refused folder must stay usable for the old release.
   await member.accepted();
   await folder.upgrade().catch((error: unknown) => {
     throw new StartError(`data folder ${folder.path} cannot be used: ${String(error)}`);
@@ -39,7 +39,7 @@ export async function replicas(assembly: Assembly): Promise<void> {
   await member.accepted();
 }
 
-/** A single broker raises its feature level when it starts. If that fails, it works at the level that it has. */
+/** A single broker raises its feature level (the formats that it may write) at its start. If that fails, it stays at the old level. */
 export async function singleUpgrade(assembly: Assembly): Promise<void> {
   const { config, log } = assembly.environment;
   const { byId, featureLevel } = assembly.get('member').replicas;
@@ -48,7 +48,7 @@ export async function singleUpgrade(assembly: Assembly): Promise<void> {
   if (failed !== undefined) log.warn({}, `the feature level was not raised (${failed.problem}): run 'millrace admin finalize'`);
 }
 
-/** Works on batch operations while this broker leads the deployment partition. */
+/** Runs batch operations, such as cancelling many instances, while this broker leads partition 1, which stores them. */
 export function batchOperations(assembly: Assembly): void {
   const local = assembly.get('member').replicas;
   const runner = new BatchRunner({
@@ -59,7 +59,9 @@ export function batchOperations(assembly: Assembly): void {
   assembly.onStop(() => runner.stop());
 }
 
-/** Last in the list, so that a planned stop gives the lead away while clients are still served. */
+/**
+ * Transfers leadership at a planned stop. Steps stop in reverse order and this one is listed late, so clients are still served meanwhile.
+ */
 export function leaderHandOver(assembly: Assembly): void {
   assembly.onStop(() => assembly.get('member').replicas.handOver());
 }

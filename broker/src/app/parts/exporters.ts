@@ -1,4 +1,6 @@
-/** The parts that read the log for others: the exporters, and the read model that the first of them writes. */
+/**
+ * Start-up steps for the readers of the log: the exporters, and the read model (the queryable history), which a built-in exporter writes.
+ */
 import { Exporting } from '../../shell/downstream/exporting.ts';
 import { RemoteHistory } from '../../shell/downstream/read-model/copy/remote-history.ts';
 import { MergedReadModel } from '../../shell/downstream/read-model/merged-read-model.ts';

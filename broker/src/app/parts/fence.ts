@@ -1,4 +1,8 @@
-/** The part that stops a broker for good when another timeline has replaced its own. */
+/**
+ * Fencing: stops a broker for good when a promoted standby or a restored copy has replaced its cluster, so that the two never run side by
+ * side. The broker learns of it from the archive (the continuous backup), or from the other clusters of its fleet. It marks its data folder
+ * as superseded, so that it cannot start again.
+ */
 
 import { PromotionWatch } from '../../shell/downstream/standby/promotion-watch.ts';
 import { until } from '../../shell/platform/timers.ts';
@@ -12,7 +16,7 @@ const ARCHIVE_MS_MAX = 2_000;
 const HANDED_OVER =
   "the cluster has handed over to its standby, and this broker stops for good: make this site the standby with 'millrace restore --follow'";
 
-/** It comes before the replicas, so that a site that returns gives out no job. */
+/** Checks the archive at the start, and keeps watching it. It runs before the replicas open, so that a replaced broker gives out no job. */
 export async function fence(assembly: Assembly): Promise<void> {
   const { platform, log, onSuperseded } = assembly.environment;
   const [folder, archiver, { replicas }] = [assembly.get('folder'), assembly.find('archiver'), assembly.get('member')];
@@ -22,7 +26,7 @@ export async function fence(assembly: Assembly): Promise<void> {
     await marked;
     await until(platform.timers, () => assembly.phase !== 'starting', Number.POSITIVE_INFINITY);
     if (assembly.phase === 'stopping') return;
-    // The fleet's list may tell of a planned promotion before the archive does.
+    // The fleet may report a planned promotion before the archive does. It shows in a replica that is quiescent: closed to commands.
     if (isPlanned || [...replicas.byId.values()].some((replica) => replica.state().timeline.isQuiescent)) log.info({}, HANDED_OVER);
     else log.error({}, problem);
     await assembly.stop().finally(onSuperseded);
@@ -46,7 +50,10 @@ export async function fence(assembly: Assembly): Promise<void> {
   throw new StartError(problem);
 }
 
-/** The archive may be out of reach. This comes before the ports, because a proxy with an old list would send work at once. */
+/**
+ * Asks the other clusters too, because the archive may be unreachable. It runs before the client ports open, because a proxy with an
+ * outdated list of clusters would send work at once.
+ */
 export async function fleetFence(assembly: Assembly): Promise<void> {
   if (assembly.find('archiver') === undefined || !(await assembly.get('fleetLink').isReplaced())) return;
   const folder = assembly.get('folder');

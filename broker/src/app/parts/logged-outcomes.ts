@@ -1,4 +1,7 @@
-/** The part that reads the results of instances from the logs, in a broker that keeps them whole and has no history. */
+/**
+ * Lets the in-process broker for tests answer requests for the result of an instance without a history database. That broker keeps its
+ * complete logs, so the outcome is computed from their events.
+ */
 import { type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
 import { documentOfVariables } from '../../core/protocol/document.ts';
 import { isJobDefinition, RESULT_VARIABLE } from '../../core/protocol/job-definition.ts';
@@ -25,16 +28,16 @@ export function loggedOutcomes(assembly: Assembly): void {
   assembly.onStop(() => logs.forEach((log) => log.close()));
 }
 
-/** It reads the log of one partition only when it is asked. */
+/** The outcomes of one partition's instances. It catches up with the log only when an outcome is requested. */
 class LoggedOutcomes {
   readonly #partition: Partition;
   readonly #reader: RecordReader;
   readonly #jobDefinitions = new Set<number>();
   readonly #instances = new Map<number, { readonly state: ResultState; readonly isJob: boolean }>();
-  /** Those of process scopes, by instance and name. */
+  /** The variables of root scopes, by process instance and name. */
   readonly #variables = new Map<number, Map<string, Value<'VARIABLE'>>>();
   readonly #incidents = new Map<number, Value<'INCIDENT'>>();
-  /** Of runs that have ended as failed. */
+  /** The error messages of enqueued jobs that have ended as failed, by instance. */
   readonly #failures = new Map<number, string>();
   #reading: Promise<void> = Promise.resolve();
 

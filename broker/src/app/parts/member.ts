@@ -1,4 +1,4 @@
-/** The parts that make a process a member of its cluster. */
+/** Start-up steps that make a process a member of its cluster. A member is a broker, or a gateway that runs without data. */
 
 import cluster from 'node:cluster';
 import { EVERYBODY } from '../../shell/api/access/permissions.ts';
@@ -20,7 +20,7 @@ import { locationOf, timeoutFactorOf } from '../config/options/zone.ts';
 import { SettingError } from '../start-error.ts';
 import { bind } from './bind.ts';
 
-/** Random bytes in the id of a gateway. Any number of them can come and go. */
+/** Random bytes in the member id of a gateway. Gateways have no node id, because any number of them can come and go. */
 const GATEWAY_ID_BYTES = 6;
 
 /** A single broker, or one that listens for the others of its cluster. Its replicas are not open yet. */
@@ -44,7 +44,7 @@ function warnOfMissingZone({ config: { zone, preferredZone = '' }, log }: Enviro
     log.warn({}, '--preferred-zone has no effect on a broker without a zone: set --zone');
 }
 
-/** A member without data. */
+/** Joins the cluster as a gateway, which has no data folder and no replicas. */
 export async function gatewayMember(assembly: Assembly): Promise<void> {
   const { config } = assembly.environment;
   if (config.clusterSize === 1)

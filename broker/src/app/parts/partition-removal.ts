@@ -1,4 +1,7 @@
-/** The part that carries a removal of partitions through. */
+/**
+ * The start-up step that runs the removal of partitions when a cluster is scaled in. It tells the runner which exporters, or the archive,
+ * have not yet read all of a partition's log, so that the log is not deleted under them.
+ */
 import { RemovalRunner } from '../../shell/gateway/service/admin/removal/removal-runner.ts';
 import type { Assembly } from '../assembly.ts';
 

@@ -72,8 +72,8 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
 }
 
 /**
- * If the port is in use and nobody has asked for it, a free one takes its place: many programs use port 8080, and the
- * broker is useful without it.
+ * Opens the REST port. If the default port is in use and `--rest-port` is not set, it takes a free one: many programs use port 8080, and
+ * the broker is useful without it.
  */
 export async function openRestPort(assembly: Assembly, context: ServiceContext): Promise<Rest> {
   const { config, log } = assembly.environment;
@@ -123,7 +123,7 @@ function hostsOf({ host, advertiseHost, allowedHosts = [] }: Config): readonly s
   return [host, advertiseHost, ...allowedHosts];
 }
 
-/** Most of what it shows is started later. */
+/** The data of the management pages. The port opens early, so most components are looked up on each request and may be missing. */
 function managementView(assembly: Assembly): ManagementView {
   const cluster = assembly.get('clusterView');
   const { replicas } = assembly.get('member');

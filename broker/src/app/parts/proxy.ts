@@ -1,4 +1,4 @@
-/** The parts of a proxy. */
+/** The start-up steps of a proxy: a process without data that gives a fleet of clusters one address. */
 
 import { servePages } from '../../shell/api/management/management.ts';
 import { proxyPages } from '../../shell/api/management/proxy-pages.ts';
@@ -19,7 +19,7 @@ import { openManagementPort, openRestPort, portOptions, processView } from './po
 /** Longest wait of the start for a list of clusters, ms. Founding a fleet is part of it. */
 const LIST_WAIT_MS = 30_000;
 
-/** Begins to ask the clusters. It opens no port. */
+/** Creates the proxy's service, which begins to contact the clusters. It opens no port. */
 export function proxyService(assembly: Assembly): void {
   const { config, platform, log, openChannel } = assembly.environment;
   const { clusters = [], site, silenceTimeoutMs: silenceMs = SILENCE_MS } = config;
@@ -57,8 +57,8 @@ export function proxyManagementPort(assembly: Assembly): Promise<void> {
 }
 
 /**
- * Waits until the first calls can go where they belong. A proxy whose clusters are down starts all the same, and is not
- * ready until one answers. What only an operator can fix ends the start.
+ * Waits for the list of clusters and their health, so that the first calls are routed rightly. A proxy whose clusters are down starts all
+ * the same, and is not ready until one answers. A problem that only an operator can fix fails the start.
  */
 export async function knownClusters(assembly: Assembly): Promise<void> {
   const { timers } = assembly.environment.platform;
@@ -67,7 +67,7 @@ export async function knownClusters(assembly: Assembly): Promise<void> {
   if (clusters.seedProblem?.isLasting === true) throw new SettingError(clusters.seedProblem.problem);
   await until(timers, () => clusters.all.every(({ isJudged }) => isJudged), SILENCE_MS);
   await Promise.all([clusters.refresh(), topology.refresh()]);
-  // A first poll that does not wait would otherwise miss jobs.
+  // Wait until the clusters can deliver jobs, or a worker's first poll would come back empty unless it is a long poll.
   await until(timers, () => clusters.all.every(({ hasLeaders, sendsJobs }) => sendsJobs || !hasLeaders), SILENCE_MS);
   const { site } = assembly.environment.config;
   if (site !== undefined && clusters.list?.clusters.every((entry) => entry.site !== site) === true)
@@ -80,7 +80,7 @@ export async function knownClusters(assembly: Assembly): Promise<void> {
 export async function proxyClientPorts(assembly: Assembly): Promise<void> {
   const { context, shuttingDown } = assembly.get('proxy');
   const restAddress = (): string => assembly.find('rest')?.address ?? '';
-  // Answers and jobs come in many reads, from all clusters. Those of one round reach a client in one write.
+  // Answers and jobs arrive in many reads, from all clusters. Those of one turn of the event loop go to a client in one write.
   const options = { ...portOptions(assembly), scheduleWrite: atEndOfRound, isProxy: true };
   const gateway = await bind(assembly.environment.config, 'port', (port) =>
     serveGrpc({ ...options, port }, context, shuttingDown, (server) => addProxyServices(server, context, restAddress)),

@@ -1,14 +1,17 @@
-/** Connects a member to the board on which its cluster agrees who refreshes a session. */
+/**
+ * Makes sure that only one process of a cluster refreshes a web page's sign-in session, because an OpenID issuer may treat a second use of
+ * a refresh token as theft. Each process posts its intent, and later the result, to a table in one broker's memory: the board.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { type PostRefresh, RefreshBoard } from '../../shell/gateway/service/authorization/refresh-board.ts';
 import type { Assembly } from '../assembly.ts';
 
-/** Its leader keeps the board: all members agree on who that is, and the partition is never removed. */
+/** The leader of this partition holds the board: all members agree on who that is, and the partition is never removed. */
 const BOARD_PARTITION_ID = 1;
-/** Longest wait for that broker, ms. */
+/** Longest wait for that leader's answer, ms. */
 const ANSWER_MS_MAX = 2_000;
-/** Longest wait for an election, and the time between looks, ms. Without a leader each process refreshes by itself. */
+/** Longest wait for an election, and the polling interval, ms. Without a leader, each process refreshes by itself. */
 const ELECTION_MS_MAX = 8_000;
 const ELECTION_POLL_MS = 100;
 

@@ -16,7 +16,7 @@ export const LOOPBACK: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'local
 export async function access(assembly: Assembly): Promise<void> {
   const { config, platform, log } = assembly.environment;
   if (config.access === undefined || config.access === EVERYBODY) return;
-  // The command has replaced this value for a single broker.
+  // For a single broker, `millrace broker` has already replaced `generated` with the path of a file, so this is a cluster member.
   if (config.access === GENERATED)
     throw new SettingError(
       `--access ${GENERATED} is only for a single broker, because all members need the same users: run 'millrace create-access FOLDER' once, and give each FOLDER/access.yaml as --access or MILLRACE_ACCESS`,

@@ -1,4 +1,4 @@
-/** Prepares the data folders of the processes of `--processes`. */
+/** Prepares the data folders for `--processes`, which runs one broker as a cluster of processes, each with a data folder of its own. */
 import { dirname } from 'node:path';
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import { hasReplica } from '../../shell/partition/replica/raft/raft-file.ts';

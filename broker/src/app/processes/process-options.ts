@@ -33,7 +33,7 @@ export async function optionsOfProcesses(config: Config, partitions: number): Pr
     internalPort: String(internalPort - portOffset * PORT_STEP),
     managementPort: String(managementPort === 0 ? 0 : managementPort + number * PORT_STEP),
     dataDir: folderOfProcess(dataDir, number),
-    // Their histories are on one disk, or in one database, where the limit counts for all anyway.
+    // The SQLite histories share one disk, so each gets a share of the size limit. In PostgreSQL, the limit covers all anyway.
     ...(readModel === 'sqlite' && { keep: sharedKeep(keep, processes) }),
   }));
 }

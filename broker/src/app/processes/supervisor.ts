@@ -9,7 +9,7 @@ import { askToStop, type BrokerFacts, type StartReport } from './process-link.ts
 /** A process that ends is started again, at most so often within this time, in milliseconds. */
 const RESTARTS_MAX = 5;
 const RESTARTS_WINDOW_MS = 60_000;
-/** Pause before that, in milliseconds. */
+/** Pause before a restart, in milliseconds. */
 const RESTART_PAUSE_MS = 500;
 
 export class Supervisor {
@@ -32,8 +32,8 @@ export class Supervisor {
   constructor(argumentLists: readonly (readonly string[])[], log: Logger) {
     this.#argumentLists = argumentLists;
     this.#log = log;
-    // Otherwise this process accepts the connections and hands them on. One that was on its way to a process that is
-    // killed would stay open for ever, without an answer.
+    // By default, the supervisor would accept connections and pass them on. A connection on its way to a process that is killed would then
+    // stay open for ever, unanswered.
     cluster.schedulingPolicy = cluster.SCHED_NONE;
   }
 

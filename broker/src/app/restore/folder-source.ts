@@ -1,6 +1,6 @@
 /**
- * Copies of data folders as the source of a restore. Opening a log or a store changes its files, so the restore works on
- * copies of the copies, and the user's stay as they are.
+ * Reads copies of data folders as the source of a restore. Opening a log or a store changes its files, so the restore opens temporary
+ * copies, and leaves the user's folders unchanged.
  */
 
 import { copyFileSync, existsSync, mkdirSync, readdirSync, realpathSync, statSync } from 'node:fs';
@@ -49,14 +49,14 @@ interface FoundReplica {
   readonly lastPosition: number;
 }
 
-/** Whether a place is a data folder, and no archive. */
+/** Whether a location is a data folder rather than an archive. */
 export function isDataFolder(location: string): boolean {
   return existsSync(join(location, 'broker.json'));
 }
 
 /**
- * Of each partition, it takes the replica that has the most. `scratch`: a folder for the working copies. `onClose` gets
- * what must be called before that folder is removed.
+ * For each partition, takes the replica with the most recent log: the highest term, then the highest position. `scratch` is a folder for
+ * the temporary copies. `onClose` registers functions that must be called before that folder is removed.
  */
 export async function folderSource(
   locations: readonly string[],
@@ -109,7 +109,7 @@ export async function folderSource(
   };
 }
 
-/** The data folders of the further processes of a broker. */
+/** The data folders of processes 1 and up of a broker with `--processes`. Process 0 uses `dataDir` itself. */
 export function processFolders(dataDir: string): readonly string[] {
   const folder = join(dataDir, 'processes');
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^\d+$/.test(name)) : [];

@@ -1,6 +1,6 @@
 /**
- * Restores the copy of a data folder where it is, as after the restore of a volume snapshot. Its content moves into a
- * folder inside, and is the source of the restore. After a kill at any point, no broker starts, and the next restore goes on.
+ * Restores a data folder in place, as is needed after the restore of a volume snapshot. The content is moved into a subfolder, which
+ * becomes the source of the restore. If the restore is killed at any point, no broker starts, and the next restore continues.
  */
 import { existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,12 +11,14 @@ import { ORIGINAL } from '../parts/folder-copy.ts';
 import { isDataFolder } from './folder-source.ts';
 import { lockFolder, publish, type WorkFolder } from './work-folder.ts';
 
-/** In the order of their move. Without the first one no broker starts, and with the last one the move is complete. */
+/**
+ * The entries that are moved, in order. Once `broker.json` is gone no broker starts, and once `partitions` has moved the move is complete.
+ */
 const MOVED = ['broker.json', ORIGINAL, 'exporters', 'processes', 'partitions'];
 
 const { disk } = systemPlatform;
 
-/** Moves the content of a data folder to {@link BEFORE_RESTORE}. It moves back unless a result is published. */
+/** Moves the content of a data folder to {@link BEFORE_RESTORE}. `close` moves it back unless the restored data was published. */
 export async function inPlaceFolder(dataDir: string): Promise<WorkFolder> {
   const [path, before] = [join(dataDir, UNFINISHED_RESTORE), join(dataDir, BEFORE_RESTORE)];
   const isUnfinished = !isDataFolder(dataDir) && existsSync(path) && isDataFolder(before);
@@ -62,7 +64,7 @@ export async function inPlaceFolder(dataDir: string): Promise<WorkFolder> {
   };
 }
 
-/** It also finds a relative link that leads nowhere since its move. */
+/** Unlike `existsSync`, this also finds a relative symbolic link that dangles since it was moved. */
 function hasEntry(folder: string, name: string): boolean {
   return lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined;
 }

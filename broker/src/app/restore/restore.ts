@@ -1,4 +1,8 @@
-/** Restores a cluster from an archive, or from copies of its data folders, while no broker runs. */
+/**
+ * Restores a cluster from an archive (its continuous backup), or from copies of its data folders, while no broker runs. It first computes
+ * the cut: a position in each partition's log, chosen so that the partitions are consistent with each other. Then it writes a data folder
+ * with the state and the history at that cut.
+ */
 import { readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
@@ -19,7 +23,7 @@ import { type Progress, type RestoredFolder, writeRestoredFolder } from './resto
 import { checkEmpty, scratchFolder, stagingFolder, type WorkFolder } from './work-folder.ts';
 
 export interface RestoreRequest extends RestorePoint {
-  /** One archive, or copies of the data folders of one cluster. Without any, `dataDir` is such a copy. */
+  /** One archive, or copies of the data folders of one cluster. If this is empty, `dataDir` is itself a copy and is restored in place. */
   readonly locations: readonly string[];
   /** `dryRun` computes only the cut. `verify` restores into a temporary folder, and reads the rest of the archive, too. */
   readonly mode: 'restore' | 'dryRun' | 'verify';
@@ -96,7 +100,10 @@ async function placesOf(request: RestoreRequest): Promise<{ readonly work: WorkF
   return { work: mode === 'restore' ? stagingFolder(dataDir) : scratchFolder(), locations };
 }
 
-/** `use` writes to the empty folder `path`. */
+/**
+ * Opens the source and calls `use`, which writes to the empty folder `path`. If an object of the archive is damaged, `use` is called again
+ * with a source that avoids the object.
+ */
 async function withSource(
   request: RestoreRequest,
   path: string,

@@ -1,4 +1,7 @@
-/** Writes the data folder of a restored cluster. It is that of a single broker with all partitions, which others can join. */
+/**
+ * Writes the data folder of a restored cluster: that of a single broker with all partitions, which other brokers can join. Each partition
+ * is restored to its cut, the last log position that is kept: its base (a full backup) is loaded, and the log is replayed up to the cut.
+ */
 import { restoredIdentity } from '../../shell/downstream/archive/format/timelines.ts';
 import type { PartitionCut } from '../../shell/downstream/restore/cut.ts';
 import { type RestoredPartition, restorePartition } from '../../shell/downstream/restore/restored-partition.ts';
@@ -18,19 +21,19 @@ export interface FolderTarget {
   readonly openStore: OpenStore;
   /** An empty folder. */
   readonly path: string;
-  /** Of the software. */
+  /** The release that writes the folder. */
   readonly version: string;
   readonly progress: Progress;
 }
 
 export interface RestoredFolder {
-  /** Of the new timeline. Brokers of other timelines have other ones, so they are refused. */
+  /** The new cluster identity. Brokers of the cluster from before the restore have another one, so they cannot join. */
   readonly identity: string;
-  /** Without those that were added after the cut. */
+  /** The partitions that existed at the cut. */
   readonly partitions: readonly RestoredPartition[];
 }
 
-/** Writes all but the history. */
+/** Restores the log and the state of each partition, and writes `broker.json`. The caller restores the history database. */
 export async function writeRestoredFolder(
   source: RestoreSource,
   cuts: readonly PartitionCut[],
@@ -53,7 +56,10 @@ export async function writeRestoredFolder(
   return { identity, partitions };
 }
 
-/** A partition that was being added begins empty, and partition 1 repeats its steps. */
+/**
+ * The cut of a partition that the source lacks. That is allowed only while it was being added: it begins empty, and partition 1 repeats the
+ * steps of adding it.
+ */
 function emptyCut(partitionId: number, first: RestoredPartition | undefined): PartitionCut {
   if (first?.isAdding !== true)
     throw new RestoreError(`partition ${partitionId} is missing: also name the copy of a data folder that has a replica of it`);

@@ -1,4 +1,8 @@
-/** The data folder of a standby. It has the layout of a broker's, and gets `broker.json` with the promotion. */
+/**
+ * The data folder of a standby: a copy of a cluster that follows its backup archive, and can be promoted to replace it. The folder has the
+ * layout of a broker's, but gets `broker.json` only at the promotion. A timeline is one unbroken history of the cluster; each promotion
+ * begins a new one.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -15,7 +19,7 @@ import { FORMER_TIMELINES, type FolderFacts, makeContentPrivate, markRestoredFol
 import { isDataFolder } from './folder-source.ts';
 import { checkEmpty, lockFolder } from './work-folder.ts';
 
-/** In the order of their move. While the last one is there, the next start goes on with the move. */
+/** The entries that are set aside, in order. `broker.json` goes last, so that the next start continues an interrupted move. */
 const MOVED = ['exporters', 'processes', 'partitions', 'broker.json'];
 
 const { disk } = systemPlatform;

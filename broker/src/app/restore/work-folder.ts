@@ -8,7 +8,7 @@ import { systemPlatform } from '../../shell/platform/platform.ts';
 import { FOLDER_MODE } from '../../shell/platform/private-modes.ts';
 import { LOCK, UNFINISHED_RESTORE } from '../data-folder.ts';
 
-/** What a restore moves into a data folder, in this order. With the last one, it is complete. */
+/** What a restore moves into a data folder, in this order. `broker.json` goes last, because it marks the restore as complete. */
 const CONTENTS = ['exporters', 'partitions', 'broker.json'];
 /** A new volume may have these. */
 const HARMLESS = ['lost+found', LOCK];
@@ -43,14 +43,16 @@ export function checkEmpty(dataDir: string): void {
     );
 }
 
-/** Locks a data folder. The work is done inside of it, because it may be a volume of its own. */
+/**
+ * Locks a data folder, and creates the work folder inside it: the data folder may be a volume of its own, and renames cannot cross volumes.
+ */
 export function stagingFolder(dataDir: string): WorkFolder {
   checkEmpty(dataDir);
   const firstCreated = mkdirSync(resolve(dataDir), { recursive: true, mode: FOLDER_MODE });
   const lock = lockFolder(dataDir);
   const path = join(dataDir, UNFINISHED_RESTORE);
   const clear = (): void => {
-    // The mark goes last, so that a kill in between leaves a folder that no broker starts with.
+    // The work folder is removed last: while it exists, no broker starts with the data folder, even if this is killed in between.
     for (const name of [...CONTENTS.toReversed(), UNFINISHED_RESTORE]) rmSync(join(dataDir, name), { recursive: true, force: true });
   };
   try {

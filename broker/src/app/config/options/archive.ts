@@ -1,11 +1,11 @@
-/** Options for the archive, from which a cluster can be restored. */
+/** Options for the archive: the continuous backup from which a cluster can be restored. A base is a full copy of state and history. */
 import { readBytes } from '../../../shell/downstream/exporters/exporter-spec.ts';
 import { parseDurationMs } from '../../../shell/platform/duration.ts';
 import { type OptionTable, text } from '../config-option.ts';
 
 const DAY_MS = 86_400_000;
 
-/** Also for programs that write a `Config` without these fields. */
+/** The defaults of the options below. They also apply when a program builds a `Config` without these fields. */
 export const ARCHIVE_DEFAULTS = { baseIntervalMs: DAY_MS, keepLogMs: 7 * DAY_MS, keepBasesMs: 30 * DAY_MS };
 
 const duration = {

@@ -4,7 +4,7 @@ import { KEEP_DEFAULT, readKeep } from '../../../shell/downstream/read-model/kee
 import { integer, type OptionTable } from '../config-option.ts';
 
 const EXPORTER = /^[A-Za-z0-9_-]+:[^\s?]+(\?.*)?$/;
-/** A comma between two exporters. Options have commas, too, such as those between `a:9092,b:9092`. */
+/** Matches a comma that separates two exporters, but not one inside an option's value, as in `a:9092,b:9092`. */
 const BETWEEN_EXPORTERS = /,\s*(?=[A-Za-z0-9_-]+:(?!\d|\/\/))/;
 
 export const exportOptions = {

@@ -1,7 +1,7 @@
 /** Options for the web page. */
 import type { OptionTable } from '../config-option.ts';
 
-/** Everybody who may open the page gets the template, so it must have no password. */
+/** Validates the URL template. It is sent to everybody who may open the page, so it must not contain a user or password. */
 function traceUrl(given: string): string | undefined {
   if (!/^https?:\/\/[^/\s]\S*$/i.test(given) || !given.includes('{traceId}')) return undefined;
   const example = given.replaceAll('{traceId}', 'a'.repeat(32));

@@ -7,7 +7,7 @@ import { type ConfigOption, integer, type OptionTable, oneOf } from '../config-o
 const ELECTION_TIMEOUT_MS = 500;
 const ELECTION_TIMEOUT_MS_MAX = 5_000;
 
-/** The values of labels in Kubernetes. It sets a variable to the empty text if the label is missing. */
+/** A zone name has the syntax of a Kubernetes label value. It may be empty, which is what Kubernetes passes for a missing label. */
 const zoneName: Pick<ConfigOption<string>, 'expected' | 'parse'> = {
   expected: "up to 63 letters, digits, '-', '_' and '.'",
   parse: (given) => (/^[\w.-]{0,63}$/.test(given) ? given : undefined),
@@ -46,13 +46,13 @@ export const zoneOptions = {
   },
 } satisfies Partial<OptionTable>;
 
-/** What a broker tells the others about its place. */
+/** The zone of this broker and its rank as a leader, which it announces to the other members. */
 export function locationOf({ zone = '', preferredZone, witness }: Config): Location {
   if (witness === 'on') return { zone, leaderRank: 'witness' };
   return { zone, leaderRank: zone !== '' && zone === preferredZone ? 'preferred' : 'normal' };
 }
 
-/** How many times longer than by default members wait for each other. */
+/** The factor by which the time-outs between members are stretched: the election time-out divided by its default. */
 export function timeoutFactorOf({ electionTimeoutMs = ELECTION_TIMEOUT_MS }: Config): number {
   return electionTimeoutMs / ELECTION_TIMEOUT_MS;
 }
