@@ -15,7 +15,7 @@ import { resumeCommand } from './restore-resume.ts';
 
 /** Limit of one call. A broker answers after a minute at the latest. */
 const CALL_DEADLINE: Duration = '90s';
-/** Calls for one change. Each goes on where the last one has ended, so a large state has twenty minutes. */
+/** Most calls for one change. Each call continues where the last one timed out, so copying a large state may take twenty minutes. */
 const CALLS_MAX = 20;
 
 const PLACE = '<partition> <broker>';
@@ -35,7 +35,7 @@ export const adminCommands: readonly ClientCommand[] = [
       const without = nodeIdList(options.list('without'), '--without');
       const replicas = wholeNumber(options.text('replicas'), '--replicas');
       const request = { ...(replicas !== undefined && { replicas }), without, dryRun: options.isSet('dryRun') };
-      // The balance says why a broker does not answer.
+      // Only needed for warnings. If no broker answers, the balance call below reports why.
       const before = await client.clusterState({}, { retry: false }).catch(() => undefined);
       await balance(client, request).catch(explainBalanceError);
       for (const warning of before === undefined ? [] : balanceWarnings(withShownIds(before), without)) printError(`Warning: ${warning}`);
@@ -103,7 +103,7 @@ function placeCommand(change: Change, description: string): ClientCommand {
   };
 }
 
-/** With a single replica, a partition stops when its broker fails. Nobody shall get there by accident. */
+/** Refuses to leave a partition with a single replica by accident, because the partition would stop when that broker fails. */
 function checkOthersStay({ brokers }: ClusterState, partitionId: number): void {
   const count = brokers.filter(({ replicas }) => replicas.some((replica) => replica.partitionId === partitionId)).length;
   if (count !== 2) return;
@@ -116,7 +116,7 @@ function describe(change: Change, { partitionId, nodeId }: { readonly partitionI
   return `broker ${nodeId} ${change === 'add' ? 'gets a' : 'loses its'} replica of partition ${shownId(partitionId)}`;
 }
 
-/** Repeats a call that takes longer than its deadline and goes on. */
+/** Repeats a call that has exceeded its deadline. The broker continues the change meanwhile. */
 async function repeated<T>(call: () => Promise<T>): Promise<T> {
   for (let count = 1; ; count++) {
     try {

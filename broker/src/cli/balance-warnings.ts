@@ -2,7 +2,10 @@
 import type { ClusterState } from '@millrace/client';
 import { describeZoneRisk } from '../shell/gateway/service/admin/zone-risks.ts';
 
-/** `state`: from before the balance, which takes the replicas from brokers that are down. `without`: those that the operator has named. */
+/**
+ * `state` is the cluster before the balance, which removes the replicas of brokers that are down. `without` lists the brokers that the
+ * operator has excluded.
+ */
 export function balanceWarnings(state: ClusterState, without: readonly number[]): readonly string[] {
   const { brokers, clusterSize, zoneRisks = [] } = state;
   if (clusterSize === 1 && brokers.length === 1)

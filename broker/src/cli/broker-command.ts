@@ -87,7 +87,10 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   return EXIT.success;
 }
 
-/** Serves `--access generated`, the default of the image. A container cannot see where its ports are published, so it always uses TLS. */
+/**
+ * Implements `--access generated`, the default of the container image: creates passwords and a certificate at the first start. A container
+ * cannot see where its ports are published, so it uses TLS unless a reverse proxy does.
+ */
 async function withGeneratedAccess(config: Config): Promise<Config> {
   if (config.access !== GENERATED || config.clusterSize > 1 || config.contactPoints.length > 0) return config;
   const { ensureAccessFolder } = await import('../shell/api/access/first-access.ts');
@@ -102,19 +105,20 @@ async function withGeneratedAccess(config: Config): Promise<Config> {
   return { ...config, access, tlsCertificate: certificate, tlsKey: key };
 }
 
-/** Fits the process to its role and its memory. Returns what is left to do after the start. */
+/** Tunes V8 for the role and the memory of the process. Returns a function if the tuning must wait until after the start. */
 function tuneProcess(kind: ServerKind, { clusterSize }: Config, log: Logger): (() => void) | undefined {
   const limitBytes = processBytes(memoryLimits(), cluster.isWorker ? clusterSize : 1);
   if (kind !== 'broker') return () => applyServerSettings();
   reclaimMemory(limitBytes, systemPlatform.timers, log);
   const apply = (): void => applyServerSettings(clusterSize > 1 ? 'cluster-broker' : 'single-broker', limitBytes);
-  // The settings slow the start, but without them it grows the young generation for good. A cluster waits for elections anyway.
+  // V8's flags slow the start, so a single broker with enough memory sets them afterwards. In a small process that is too late, as the
+  // young generation grows for good. A broker in a cluster waits for elections anyway.
   if (clusterSize === 1 && limitBytes >= SMALL_PROCESS_BYTES) return apply;
   apply();
   return undefined;
 }
 
-/** The starter of a process that no supervisor has started. */
+/** Reports the start, and waits for a stop signal, in a process that was not forked by the supervisor of `--processes`. */
 export function terminal(kind: ServerKind, log: Pino): Starter {
   return {
     failed: (problem) => void process.stderr.write(`${problem}\n`),
@@ -129,7 +133,9 @@ export function terminal(kind: ServerKind, log: Pino): Starter {
   };
 }
 
-/** Everything is on disk. The timer does not keep the process alive, so it fires only if something else does. */
+/**
+ * Forces the exit if something keeps the process alive after the stop, when all data is on disk. The timer itself does not keep it alive.
+ */
 export function exitSoon(log: Logger): void {
   systemPlatform.timers.schedule(EXIT_MS_MAX, () => {
     log.warn({ open: process.getActiveResourcesInfo() }, 'something is still open after the stop; the process ends all the same');

@@ -3,9 +3,9 @@ import { type Command, Option } from 'commander';
 import type { ClientCommand } from './client-command.ts';
 import { UsageError } from './exit.ts';
 
-/** These select nothing, so a later value may override that of a script or an alias. */
+/** These options do not select what is changed, so they may be repeated, for example to override the value in a script or an alias. */
 const OVERRIDABLE: ReadonlySet<string> = new Set(['address', 'rate', 'limit', 'timeout']);
-/** The empty prefix is the top of a bucket. */
+/** An empty `--prefix` is valid: it means the root of an S3 bucket. */
 const MAY_BE_EMPTY: ReadonlySet<string> = new Set(['prefix']);
 
 /** Makes a command line fail if a flag is empty, or has two values of which commander would keep the last. */

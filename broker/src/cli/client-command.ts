@@ -1,6 +1,6 @@
 /**
- * The type of a command that uses the client for a person: it can make several calls, and prints what
- * the person needs to know. `rpc-command.ts` has those that make one call.
+ * The type of a CLI command that may make several calls through the client, and prints its own output. Commands that make just one call
+ * have the type in `rpc-command.ts`.
  */
 import type { Client, ClientOptions } from '@millrace/client';
 import type { CommandOptions } from './rpc-command.ts';
@@ -21,7 +21,10 @@ export interface ClientCommand {
 /** What a command was called with. */
 export interface CommandCall {
   readonly client: Client;
-  /** The options of `client`, without addresses, if they are not the usual ones. Further clients act for the same caller. */
+  /**
+   * The options of `client`, without addresses, if they are not the defaults. A command that opens another client passes them on, so that
+   * it keeps the caller's credentials.
+   */
   readonly clientOptions?: ClientOptions;
   readonly positional: readonly string[];
   readonly options: CommandOptions;

@@ -42,7 +42,7 @@ async function send(call: CommandCall): Promise<boolean> {
   return true;
 }
 
-/** A result is JSON in any case, so that its values keep their types. Nothing is an empty object. */
+/** Prints the result as JSON even without `--json`, so that its values keep their types. A missing result is printed as `{}`. */
 async function printOutcome({ client, options }: CommandCall, key: string): Promise<boolean> {
   print(stringifyJson(await client.result(key, { timeout: options.text('timeout') as Duration | undefined })) ?? '{}');
   return true;

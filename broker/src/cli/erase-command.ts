@@ -1,4 +1,9 @@
-/** `millrace erase`: removes the data of one customer, and says what still has copies. */
+/**
+ * `millrace erase`: removes the data of one customer, who is identified by the value of a variable, and says what still has copies.
+ *
+ * The SDKs' payload codec can encrypt ("seal") values with a key for each customer. With `--keys`, the command also deletes that customer's
+ * keys, which makes all copies unreadable. It first checks that the keys belong to this customer alone.
+ */
 import { userInfo } from 'node:os';
 import type { Duration, Erasure, ErasureRequest } from '@millrace/client';
 import type { ClientCommand, CommandCall } from './client-command.ts';
@@ -36,7 +41,7 @@ async function erase(call: CommandCall): Promise<boolean> {
     }
   }
   const erasure = await client.erase({ ...request, isDryRun });
-  // Only now has the broker accepted the caller and the value.
+  // Keys are deleted last, because only now has the broker accepted the caller and the value.
   const deletedKeys = isDryRun ? undefined : await (verdict === 'skip' ? 0 : keys?.delete(String(request.value)));
   if (json) printResult({ ...erasure, deletedKeys }, true);
   else {
@@ -48,9 +53,10 @@ async function erase(call: CommandCall): Promise<boolean> {
 }
 
 function isComplete(erasure: Erasure): boolean {
-  // The caller has probably meant what was left out.
+  // Nothing was erased, but near matches were left out: the caller probably meant those.
   const isMiss = isEmpty(erasure) && hasLeftOut(erasure);
-  // Either sign alone may be a coincidence, such as an order with a customer's number.
+  // The value occurs at other paths, and remaining instances are sealed for it. Either alone may be a coincidence, such as an order that
+  // has the same number as the customer.
   const isElsewhere = erasure.otherPaths.length > 0 && (erasure.sealedInstanceKeys ?? []).length > 0;
   return !isMiss && !isElsewhere && erasure.uncovered.length === 0 && erasure.sharedInstanceKeys.length === 0;
 }
@@ -96,7 +102,7 @@ function requestOf({ options }: CommandCall): ErasureRequest {
   };
 }
 
-/** `millrace instances` takes a string in JSON, so this does, too. A number stays text, which keeps all its digits. */
+/** Accepts a JSON string in double quotes, as `millrace instances` does. A number stays a string, so that it keeps all its digits. */
 function unquoted(value: string): string {
   if (/^(true|false|null|undefined|\[.*\]|\{.*\})$/s.test(value))
     throw new UsageError('the value does not identify a customer: use a number or a text, in double quotes if it looks like JSON');

@@ -25,7 +25,7 @@ export function exporterRows(brokers: readonly BrokerExporters[]): readonly (rea
   });
 }
 
-/** Of a partition that each replica exports, the one that is furthest behind counts. */
+/** If several replicas export the same partition, the one that is furthest behind counts. */
 function backlogOf(statuses: readonly BrokerStatus[]): string {
   const feeds = statuses.flatMap(({ partitions }) => partitions);
   const behind = new Map<number, number>();

@@ -1,4 +1,6 @@
-/** Writes the facts of BPMN models as Go constants and types. */
+/**
+ * Generates Go code for `millrace types`: constants for the job types and other names in BPMN models, and a struct for each job's inputs.
+ */
 
 import { type JobFacts, type ProcessFacts, sorted } from './process-facts.ts';
 import { stringLiteral } from './source-text.ts';

@@ -1,4 +1,6 @@
-/** Writes the facts of BPMN models as Java constants and records. */
+/**
+ * Generates Java code for `millrace types`: constants for the job types and other names in BPMN models, and a record for each job's inputs.
+ */
 
 import { basename } from 'node:path';
 import { type JobFacts, type ProcessFacts, sorted } from './process-facts.ts';

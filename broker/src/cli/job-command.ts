@@ -77,7 +77,7 @@ function endOf(code: number, bytes: Uint8Array, errors: Uint8Array): CommandEnd 
   return { problem: `the handler printed something that is not a JSON object: ${text.slice(0, SHOWN_MAX)}`, isFinal: true };
 }
 
-/** A double would round what the command has printed. */
+/** A reviver that keeps numbers as they were printed, because a double would round long ones. */
 function withAllDigits(_name: string, value: unknown, { source = '' }: { readonly source?: string } = {}): unknown {
   return typeof value === 'number' ? rawJSON(source) : value;
 }

@@ -1,4 +1,7 @@
-/** Reads the files of `sweep --keep`. An id that is overlooked here loses its object for good. */
+/**
+ * Reads the files of `millrace sweep --keep`. The sweep deletes offloaded payloads that nothing refers to, and these files list further ids
+ * to spare. An overlooked id loses its payload for good, so a file in a doubtful encoding is refused.
+ */
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
@@ -7,7 +10,7 @@ import { UsageError } from './exit.ts';
 
 /** NUL and the other characters below the tab. Compressed files have them, and so has UTF-16 that is read as UTF-8. */
 const NO_TEXT = /[^\t-\uffff]/;
-/** The 32 digits of an id make at least 15 whole characters of UTF-16. */
+/** An id has 32 hex digits. Read wrongly as UTF-16, they become a run of at least 15 characters above U+00FF. */
 const WIDE_RUNS = /[\u0100-\uffff]{15,}/g;
 
 /**
@@ -37,7 +40,7 @@ async function* textOf(file: string): AsyncGenerator<string> {
   }
 }
 
-/** What another tool appended to a file in UTF-16 decodes without an error, but to other characters. */
+/** Detects an id that another tool has appended as ASCII to a UTF-16 file. It decodes without an error, but to other characters. */
 function hidesId(line: string): boolean {
   const digitsOf = (run: string): string => Buffer.from(run, 'utf16le').toString('latin1').replaceAll('\0', '');
   return line.match(WIDE_RUNS)?.some((run) => /[0-9a-f]{30}/i.test(digitsOf(run))) === true;

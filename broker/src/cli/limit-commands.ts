@@ -1,4 +1,4 @@
-/** `millrace limit` and `millrace limits`. */
+/** `millrace limit` and `millrace limits`: set and list the concurrency and rate limits of job types, which hold across all workers. */
 
 import type { JobLimitUse, JobRate } from '@millrace/client';
 import { QUEUE_PREFIX } from '../core/protocol/run-queue.ts';

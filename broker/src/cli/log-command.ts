@@ -52,7 +52,7 @@ export async function printLog(dataDir: string, selection: LogSelection, json: b
   return sound;
 }
 
-/** Visits the records of whole steps, from the batch with a position on. */
+/** Visits the records from the batch that contains position `from`. The records of an incompletely written engine step are left out. */
 export function readRecords(
   { directory }: Pick<PartitionLog, 'directory'>,
   from: number,
@@ -73,7 +73,7 @@ export function readRecords(
  * batch at the end of a log is no damage.
  */
 export async function printVerification(dataDir: string, partition: number | undefined, json: boolean): Promise<boolean> {
-  // It loads the drivers of both databases.
+  // Imported late, because it loads the drivers of RocksDB and SQLite.
   const { verifyStores } = await import('./verify-stores.ts');
   let sound = true;
   for (const { directory, origin } of logsOf(dataDir, partition)) {
@@ -136,7 +136,7 @@ export function logsOf(dataDir: string, wanted: number | undefined): readonly Pa
   }));
 }
 
-/** A snapshot from another broker gives a partition new folders. */
+/** The current log folder of a replica. Installing a snapshot from another broker starts a new generation of folders. */
 function logFolder(directory: string): string {
   return folderOf(directory, 'log', generationOf(systemPlatform.disk, directory));
 }

@@ -18,7 +18,7 @@ export async function createLogger(level: LogLevel): Promise<Logger> {
   );
 }
 
-/** Messages quote what clients sent. */
+/** Escapes control characters in a log line, because messages quote what clients have sent. */
 function forTerminal(line: string): string {
   return `${JSON.stringify(JSON.parse(line), (_name, value: unknown) => (typeof value === 'string' ? printableLines(value) : value))}\n`;
 }

@@ -20,7 +20,7 @@ export function callManagement(method: 'GET' | 'POST', url: URL, waitMsMax: numb
   });
 }
 
-/** The variables are those of the client. */
+/** The `authorization` header, from the same environment variables that the client reads. */
 function authorization({
   MILLRACE_TOKEN: token,
   MILLRACE_BASIC_USERNAME: user,

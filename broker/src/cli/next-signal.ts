@@ -10,7 +10,7 @@ export function secondSignal(): Promise<NodeJS.Signals> {
   return firstOf(['SIGTERM', 'SIGINT']);
 }
 
-/** `came` is called while the signals are still caught. */
+/** Resolves with the first of these signals. `came` runs before the handlers are removed, so it can install others without a gap. */
 function firstOf(names: readonly NodeJS.Signals[], came?: () => void): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     const received = (signal: NodeJS.Signals): void => {

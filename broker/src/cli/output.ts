@@ -43,7 +43,9 @@ function withoutRepeated(result: unknown): unknown {
 interface TableLayout {
   /** The titles of the columns that are aligned to the right. */
   readonly right?: readonly string[];
-  /** For users' texts, which can be long: white space is joined, and lines are cut to a terminal. Piped output is whole. */
+  /**
+   * For users' texts, which can be long: runs of white space become one space, and lines are cut to the terminal's width, if there is one.
+   */
   readonly isCompact?: boolean;
 }
 

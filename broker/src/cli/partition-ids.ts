@@ -1,6 +1,6 @@
 /**
- * People see the id of a partition, from 1. The API gives its number, which also contains the cluster id, as keys
- * do. JSON output keeps what the API gives.
+ * Converts partition numbers to the ids that people see. An id counts from 1 in each cluster. The API gives the partition's number, which
+ * also encodes the cluster id. JSON output keeps the API's numbers.
  */
 import type { ClusterState } from '@millrace/client';
 import { PARTITIONS_PER_CLUSTER } from '../core/protocol/key.ts';

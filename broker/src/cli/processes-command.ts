@@ -17,7 +17,7 @@ import { nextSignal, secondSignal } from './next-signal.ts';
 export async function runProcesses(config: Config, sources: ConfigSources): Promise<number> {
   const { dataDir, logLevel, access, tlsCertificate, tlsKey } = config;
   const partitions = firstPartitionCountOf(systemPlatform.disk, dataDir) ?? config.partitions;
-  // With --access generated, they differ from what the command line says.
+  // Passed on explicitly, because `--access generated` has replaced these options with the paths of generated files.
   const settled = {
     ...(access !== undefined && { access }),
     ...(tlsCertificate !== undefined && tlsKey !== undefined && { tlsCertificate, tlsKey }),
@@ -34,7 +34,7 @@ export async function runProcesses(config: Config, sources: ConfigSources): Prom
   const prepared = await prepareFolders(systemPlatform, dataDir, configs);
   if (isProblem(prepared)) throw new Error(prepared.problem);
   const log = await createLogger(logLevel);
-  // What stands behind an option on the command line replaces it.
+  // Each process gets the original command line and then its own options, because the later value of an option wins.
   const given = process.argv.slice(2);
   const supervisor = new Supervisor(
     options.map((own) => [...given, ...argumentsOf(own)]),

@@ -133,11 +133,11 @@ function addServer(server: Command, kind: 'broker' | 'gateway' | 'proxy', outcom
         : PROXY_ONLY.test(flag) || (kind === 'gateway' && BROKER_ONLY.has(flag))
     )
       continue;
-    // An empty list is no default to tell.
+    // An empty list is not shown as a default.
     const shown = typeof defaultText === 'object' ? '' : ` (default: ${defaultText})`;
     const option = new Option(`--${flag} <${argument.toLowerCase()}>`, `${description}${shown} [${environmentName(flag)}]`);
     if (repeatable === true) option.argParser((value: string, before: string[] | undefined) => [...(before ?? []), value]);
-    // An age and a size add up. Otherwise the later value counts, as for every flag.
+    // `--keep 30d --keep 10GB` combines an age and a size. Otherwise the later value wins, as for every flag.
     if (flag === 'keep')
       option.argParser((value: string, before?: string) => (readKeep(`${before},${value}`) ? `${before},${value}` : value));
     server.addOption(option);
@@ -388,7 +388,7 @@ function addClients(program: Command, outcome: { code: number }, commands: Clien
   addPromote(admin);
   const clusters = program.command('clusters').description('show the clusters behind a proxy; add, weight, drain or remove one');
   for (const command of clustersCommands) addClientCommand(connected(command.name, command.description, clusters), command, outcome);
-  // The default command would take a mistyped one for its argument.
+  // Commander would pass a mistyped subcommand as an argument to the default one, `list`.
   clusters.hook('preSubcommand', ({ args: [word] }, command) => {
     if (word !== undefined && !word.startsWith('-') && word !== command.name())
       clusters.error(`error: unknown command '${word}': see 'millrace clusters --help'`);

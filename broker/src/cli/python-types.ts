@@ -1,4 +1,4 @@
-/** Writes the facts of BPMN models as Python types. */
+/** Generates Python code for `millrace types`: literal types for the names in BPMN models, and a TypedDict for each job's inputs. */
 
 import { type JobFacts, type Names, type ProcessFacts, sorted } from './process-facts.ts';
 import { stringLiteral } from './source-text.ts';

@@ -1,4 +1,7 @@
-/** `millrace recover`: lets the partitions of a data folder work without brokers that were lost for good. */
+/**
+ * `millrace recover`: revives partitions that have lost their Raft quorum for good. It runs offline on one surviving data folder, and makes
+ * the replica there the only member of its group.
+ */
 
 import { type LockedFolder, lockDataFolder, partitionFolder } from '../app/data-folder.ts';
 import { partitionNumber } from '../core/protocol/key.ts';
@@ -44,8 +47,8 @@ export async function recover(dataDir: string, options: RecoverOptions): Promise
 }
 
 /**
- * Lets one replica work alone if it must. Resolves with the number of replicas that the partition had, or with 0 if
- * nothing has changed. Undefined: it cannot be recovered.
+ * Makes one replica the only member of its group, unless a majority is left. Resolves with the number of replicas that the partition had,
+ * with 0 if nothing has changed, or with undefined if it cannot be recovered.
  */
 async function recoverPartition(
   id: number,
@@ -69,7 +72,7 @@ function failed(id: number, { problem }: Problem): undefined {
   return undefined;
 }
 
-/** A wrong number must not look as if enough brokers were left. */
+/** Refuses unknown node ids in `--lost`, because a typo would make it look as if a majority were left. */
 function checkLost(dataDir: string, { nodeId, partitionIds }: LockedFolder, lost: readonly number[]): void {
   if (lost.includes(nodeId)) throw new UsageError(`--lost names broker ${nodeId}, but ${dataDir} is its data folder`);
   const known = new Set(partitionIds.flatMap((id) => groupNodeIds(systemPlatform.disk, partitionFolder(dataDir, id))));

@@ -5,11 +5,11 @@ import { wholeNumber } from './arguments.ts';
 import type { ClientCommand } from './client-command.ts';
 import { print, printError, printResult } from './output.ts';
 
-/** Time between two looks, in milliseconds. */
+/** Time between two polls, in milliseconds. */
 const POLL_MS = 500;
-/** The command stops waiting after so many looks without progress. */
+/** The command stops waiting after this many polls without progress. */
 const IDLE_POLLS_MAX = 120;
-/** From so many on, it says what it waits for. */
+/** After this many polls without progress, the command prints what the removal waits for. */
 const QUIET_POLLS = 6;
 
 export const removePartitionsCommand: ClientCommand = {

@@ -4,7 +4,7 @@ import { type Client, type ClusterState, type Duration, MillraceError } from '@m
 import type { PlacedPartition } from '../shell/gateway/service/admin/replica-plan.ts';
 import { withClient } from './with-client.ts';
 
-/** Looks at a partition until all its replicas were seen at one position, and the time between them, in ms. */
+/** Most polls until all replicas of a partition were seen at one position, and the time between them, in ms. */
 const POLLS_MAX = 20;
 const POLL_MS = 250;
 /** Longest calculation of the hash of one state. It reads all rows. */
@@ -18,7 +18,7 @@ export interface ReplicaComparison {
   readonly partitionId: number;
   /** Where all were compared. Undefined if they were never seen at the same position. */
   readonly position: string | undefined;
-  /** Brokers whose state is not that of the most others. */
+  /** Brokers whose state differs from that of the majority. */
   readonly differing: readonly number[];
   /** If they were not compared: the brokers whose replica stayed at one position, behind another one. */
   readonly standing?: readonly number[];
@@ -29,17 +29,15 @@ export interface ReplicaComparison {
 }
 
 /**
- * Compares the replicas of one partition.
- *
- * @param nodeIds the leader first. It is right when as many have one state as another one
- * @param ask returns the present state of a broker
+ * Compares the replicas of one partition. The leader must be first in `nodeIds`, because the first wins a tie between states. `ask` returns
+ * the current hash and position of a broker's replica.
  */
 export async function compareReplicas(
   { partitionId, nodeIds }: PlacedPartition,
   ask: (nodeId: number) => Promise<StateHash>,
   pause: (ms: number) => Promise<void>,
 ): Promise<ReplicaComparison> {
-  // While commands arrive, the replicas are at the same position one after the other.
+  // While commands arrive, replicas pass a position at different times, so the hashes of all polls are kept by position.
   const seen = new Map<string, Map<number, string>>();
   const positions = new Map(nodeIds.map((nodeId) => [nodeId, new Set<number>()]));
   for (let look = 0; look < POLLS_MAX; look++) {

@@ -1,4 +1,8 @@
-/** `millrace restore`: writes a data folder from an archive, or from copies of data folders. */
+/**
+ * `millrace restore`: writes a data folder from an archive, or from copies of data folders. The cut is the last log position that is kept
+ * of each partition, and a base is the full backup from which the log is replayed. The result is a new timeline: a history of the cluster
+ * that branches off at the cut.
+ */
 import { join } from 'node:path';
 import { BEFORE_RESTORE } from '../app/data-folder.ts';
 import { isInPlace, type RestoreRequest, type RestoreResult, restore } from '../app/restore/restore.ts';

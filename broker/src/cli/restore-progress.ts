@@ -23,7 +23,7 @@ export class ProgressBar {
   #label: string | undefined;
   #drawnMs = 0;
 
-  /** After `signal` has aborted, the next progress throws its reason. */
+  /** Once `signal` has aborted, the next report of progress throws its reason, which is how a restore is interrupted. */
   constructor(out: Pick<NodeJS.WriteStream, 'write' | 'isTTY'>, signal: AbortSignal) {
     this.#out = out;
     this.#signal = signal;

@@ -1,4 +1,7 @@
-/** `millrace admin resume`, and what `millrace status` says until then. */
+/**
+ * `millrace admin resume`. A restored cluster starts paused, so that an operator can check the data before timers fire and jobs are given
+ * out. This file also has the lines by which `millrace status` reports the pause.
+ */
 import type { ClusterState } from '@millrace/client';
 import type { ClientCommand } from './client-command.ts';
 import { print, printError } from './output.ts';

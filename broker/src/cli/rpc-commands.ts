@@ -62,7 +62,7 @@ function resultRequest(positional: readonly string[], options: CommandOptions): 
   return { ...createRequest(positional, options), ...wait, awaitResult: true };
 }
 
-/** The client's hint names its own option. */
+/** Rewrites the client's hint in an error, so that it names the flag rather than the client's option. */
 function rethrowWithFlag(error: unknown): never {
   if (error instanceof Error) error.message = error.message.replace(/requestTimeout(?= sets how long)/, '--request-timeout');
   throw error;

@@ -1,4 +1,6 @@
-/** The flags for the queue and the end of a run, which `millrace enqueue` and `millrace schedule set` share. */
+/**
+ * The flags that `millrace enqueue` and `millrace schedule set` share: the queue of an enqueued job (a run), and what happens at its end.
+ */
 import type { Duration, JobDefaults } from '@millrace/client';
 import { readCommaList } from '../summaries/comma-list.ts';
 import type { CommandOptions } from './rpc-command.ts';

@@ -1,4 +1,4 @@
-/** `millrace runs`: the verbs of `client.runs`. */
+/** `millrace runs`: lists, watches, cancels, retries and deletes runs through `client.runs`. A run is one enqueued or scheduled job. */
 import type { ChangedRuns, RunFilter, RunRef, RunState, RunSummary, Variables } from '@millrace/client';
 import { stringifyJson } from '@millrace/client/internal';
 import { jsonObject, keyOf, positiveNumber } from './arguments.ts';
@@ -18,7 +18,7 @@ const PROGRESS_MS = 5_000;
 const ONE = ['key', 'job', 'id', 'sequence'];
 const MANY = ['job', 'queue', 'state', 'tags', 'before'];
 
-/** The key is the second argument. */
+/** The run that a command line names: by its key, which is the second argument, or by `--job` and `--id`. */
 export function refOf({ positional: [, key], options }: CommandCall): RunRef {
   const [job, id, sequence] = [options.text('job'), options.text('id'), options.text('sequence')];
   if (key !== undefined && (job ?? id ?? sequence) === undefined) return keyOf(key);
@@ -137,7 +137,10 @@ async function extentOf(verb: keyof typeof DONE, filter: RunFilter, { client }: 
   return `up to ${count(over + counts.failed, 'run')}, and any matching failed runs that the history no longer has`;
 }
 
-/** Keeps runs that are enqueued while a person reads the question out of the answer. The broker's clock may be ahead of this one. */
+/**
+ * Limits the filter to runs that exist now, so that runs enqueued while the user reads the confirmation are not changed. The newest run's
+ * time is considered too, because the broker's clock may be ahead of this one.
+ */
 async function withoutLaterRuns(filter: RunFilter, { client }: CommandCall): Promise<RunFilter> {
   if (filter.before !== undefined) return filter;
   let before = Date.now();
@@ -152,7 +155,7 @@ async function changeAll(verb: keyof typeof DONE, call: CommandCall): Promise<bo
   const rate = positiveNumber(options.text('rate'), '--rate');
   if (!options.isSet('yes')) {
     const counted = verb === 'retry' ? { ...filter, state: filter.state ?? 'failed' } : filter;
-    // The broker must see that a filter has no condition.
+    // An empty filter stays empty: adding a time would hide from the broker that the user gave no condition.
     filter = Object.keys(counted).length === 0 ? counted : await withoutLaterRuns(counted, call);
     const effect = `This would ${verb} ${await extentOf(verb, filter, call)}`;
     if (!(await isConfirmed(`${effect}. Go on?`, json))) {
@@ -172,7 +175,7 @@ async function changeAll(verb: keyof typeof DONE, call: CommandCall): Promise<bo
   return true;
 }
 
-/** Each with what it takes. A condition that was ignored would widen what is canceled. */
+/** The actions, each with the options that it accepts. Others are refused, because an ignored condition would widen what is changed. */
 const ACTIONS: Readonly<Record<string, readonly [takes: readonly string[], run: ClientCommand['run']]>> = {
   list: [[...MANY, 'limit'], list],
   count: [MANY, countAll],

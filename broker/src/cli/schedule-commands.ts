@@ -1,4 +1,4 @@
-/** `millrace schedules` and `millrace schedule`. */
+/** `millrace schedules` and `millrace schedule`: list and manage schedules, which start a job or a process (a run) at set times. */
 import type { Duration, Schedule, ScheduleChange, ScheduleSettings } from '@millrace/client';
 import { jsonObject, positiveNumber, wholeNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
@@ -66,7 +66,7 @@ function nextText({ isPaused, nextRunAt, nextRunsAt = [] }: ScheduleChange): str
   return nextRunAt === undefined ? 'It has ended.' : `Its next run is at ${nextRunAt}${later}.`;
 }
 
-/** Each returns the result, and a sentence for people; without one, they get the result. */
+/** Each action returns its result, and may return a sentence that is printed instead unless `--json` is given. */
 const ACTIONS: Readonly<Record<string, (id: string, call: CommandCall) => Promise<readonly [result: object, sentence?: string]>>> = {
   async set(id, call) {
     const schedule = await call.client.schedules.set(settingsOf(id, call), { onWarning: (warning) => printError(`Warning: ${warning}.`) });

@@ -1,4 +1,7 @@
-/** The lines of `millrace status` on builds and the feature level. */
+/**
+ * The lines of `millrace status` about a rolling upgrade: the builds that the members run, and the feature level, which says what formats
+ * the cluster may write.
+ */
 import type { ClusterState } from '@millrace/client';
 import { upgradeState } from '../summaries/upgrade-state.ts';
 

@@ -1,4 +1,7 @@
-/** `millrace sweep`: deletes the objects of the codec to which nothing refers. */
+/**
+ * `millrace sweep`: garbage collection for large payloads. The package @millrace/codec offloads them as objects to a folder or to S3, and
+ * leaves references in variables. This command deletes the objects that nothing refers to.
+ */
 import type { Client } from '@millrace/client';
 import { isUrl } from '../shell/downstream/archive/stores/s3-address.ts';
 import { loadAddOn } from './add-on.ts';
@@ -37,7 +40,7 @@ export const sweepCommand: ClientCommand = {
     const store = isUrl(location)
       ? await openS3Store(await loadAddOn<S3Package>('@millrace/codec/s3'), location, prefix)
       : codec.folderStore(location);
-    // The package is installed on its own, and an earlier one refuses an unknown option.
+    // These options are passed only if they are set, because an earlier version of the separately installed package refuses them.
     const more = { ...(options.isSet('adopt') && { adopt: true }), ...(files.length > 0 && { keep: keptLines(files) }) };
     const result = await codec.sweep(client, store, { olderThan, dryRun, ...more }).catch((error: unknown) => {
       throw error instanceof RangeError ? new UsageError(`--older-than: ${error.message}`) : error;

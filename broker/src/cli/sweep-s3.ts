@@ -1,4 +1,7 @@
-/** Finds the store that the S3 URL of `millrace sweep` means. The codec takes its prefix as it is, so a path can stand for several. */
+/**
+ * Finds the store of offloaded payloads that the S3 URL of `millrace sweep` means. The codec uses its key prefix verbatim, so the URL's
+ * path can stand for several prefixes, such as `a` and `a/`.
+ */
 import { isProblem } from '../core/protocol/problem.ts';
 import { parseS3Address } from '../shell/downstream/archive/stores/s3-address.ts';
 import { UsageError } from './exit.ts';
@@ -12,7 +15,7 @@ export interface S3Package {
   s3Store(options: { readonly bucket: string; readonly prefix: string; readonly config: object }): Store;
 }
 
-/** Without `exactPrefix`, it takes the first reading of the path that has objects, and warns of the others. */
+/** Without `exactPrefix`, takes the first possible prefix that has objects, and warns of any others that have some. */
 export async function openS3Store(addOn: S3Package, url: string, exactPrefix: string | undefined): Promise<Store> {
   const address = parseS3Address(url);
   if (isProblem(address)) throw new UsageError(`the store: ${address.problem}`);
@@ -28,10 +31,10 @@ export async function openS3Store(addOn: S3Package, url: string, exactPrefix: st
     return storeAt(exactPrefix);
   }
   const written = /^s3:\/\/[^/?]*\/?([^?]*)/i.exec(url)?.[1] ?? '';
-  // By the first object, since a service that rewrites prefixes lists one store under several.
+  // Prefixes by the id of their first object, because a service that normalizes prefixes lists the same store under several.
   const found = new Map<string, string>();
   for (const prefix of new Set([folder, written.replace(/[^/]$/, '$&/'), written])) {
-    // A policy may allow only one of the readings. If the chosen one fails, the sweep says why.
+    // A bucket policy may allow only one of the prefixes, so errors are ignored. If the chosen one fails, the sweep says why.
     const id = await firstId(storeAt(prefix)).catch(() => undefined);
     if (id !== undefined && !found.has(id)) found.set(id, prefix);
   }

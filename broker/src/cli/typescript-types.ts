@@ -1,4 +1,4 @@
-/** Writes the facts of BPMN models as TypeScript types. */
+/** Generates TypeScript code for `millrace types`: unions of the names in BPMN models, and the headers and inputs of each job type. */
 
 import { type JobFacts, type Names, type ProcessFacts, sorted } from './process-facts.ts';
 import { stringLiteral } from './source-text.ts';

@@ -1,4 +1,4 @@
-/** The part of `millrace log verify` that reads what a partition has beside its log. */
+/** The part of `millrace log verify` that checks a partition's state store and history database, and that its log continues the state. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { historyFolder } from '../app/data-folder.ts';

@@ -54,7 +54,7 @@ export async function runRpc(
   await withClient(addresses, (client) => printRpc(command, { client, positional, options, json }));
 }
 
-/** The same with a client that is open. */
+/** Like {@link runRpc}, with a client that is already open. */
 export async function printRpc(command: RpcCommand, { client, positional, options, json }: CommandCall): Promise<void> {
   const answer = command.run(client, positional, options);
   if (Symbol.asyncIterator in answer) {
@@ -85,6 +85,6 @@ export async function startWorker(type: string, options: Readonly<Record<string,
     signal: stop.signal,
     cutOff: cutOff.signal,
   };
-  // A worker waits longer for a broker that comes back.
+  // The client's default options replace `forPerson`, so that a worker waits longer for a broker that restarts.
   await withClient(typeof address === 'string' ? address : undefined, (client) => runWorker(client, settings), {});
 }

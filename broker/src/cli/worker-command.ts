@@ -17,20 +17,23 @@ export interface WorkerSettings {
   /** Most jobs at a time. */
   readonly max: number;
   readonly lease: Duration;
-  /** No further job is requested. */
+  /** When it aborts, no further job is requested. */
   readonly signal: AbortSignal;
-  /** Running commands are stopped, and their jobs given back. */
+  /** When it aborts, running commands are stopped, and their jobs are given back to the broker. */
   readonly cutOff: AbortSignal;
 }
 
 const POLL_TIMEOUT: Duration = '30s';
 /** Wait after a failed call, ms. */
 const RETRY_PAUSE_MS = 1000;
-/** As in the SDKs. Asking for it also gives each job a lease token. */
+/**
+ * How often a job may lose its lease, as in the SDKs. Sending this limit also makes the broker give each job a lease token, with which it
+ * refuses the reports of a worker that no longer holds the job.
+ */
 const LOST_LEASES_MAX = 5;
 /** Longest time between two renewals, ms. Only a renewal shows that a job was canceled. */
 const RENEWAL_MS_MAX = 5000;
-/** Codes for which a report is repeated: "Reporting an outcome" in docs/reference/worker-protocol.md. */
+/** Transient status codes, after which the report of a job's outcome is repeated. The list is from docs/reference/worker-protocol.md. */
 const PASSING = /^(UNAVAILABLE|DEADLINE_EXCEEDED|CANCELLED|ABORTED|INTERNAL|UNKNOWN|DATA_LOSS|UNAUTHENTICATED|RESOURCE_EXHAUSTED)$/;
 
 const textOf = (error: unknown): string => (MillraceError.is(error) ? error.message : String(error));
@@ -134,7 +137,7 @@ class HeldJob {
       process.stdout.write(`job ${this.#job.key} completed\n`);
     } catch (error) {
       if (isGone(error) || isPassing(error)) throw error;
-      // Left alone, the job would come again after each lease.
+      // Fail the job for good. Otherwise it would be delivered again after each lease, and repeat the command's work.
       await this.#fail(`the handler has succeeded, but the broker refused its output: ${textOf(error)}`, true);
     }
   }

@@ -1,4 +1,7 @@
-/** Behind a proxy, each cluster lists the suspension of a process or job type. People want to see it once. */
+/**
+ * Removes duplicates from a list of suspensions. Behind a proxy, each cluster lists its own copy of the suspension of a process or job
+ * type.
+ */
 import { clusterOfKey } from '../core/protocol/key.ts';
 
 /** The clocks of two clusters can differ by this time, ms. */

@@ -1,6 +1,6 @@
 /** Histograms of durations. All have the same bins, so those of times, partitions and clusters can be added. */
 
-/** A quantile is in the right bin, so it is off by at most 19 %. */
+/** With four bins for each doubling, an estimated quantile is off by at most 19 %. */
 const BINS_PER_DOUBLING = 4;
 /** Its upper bound is 2^44 ms, more than 500 years. */
 const LAST_BIN = 44 * BINS_PER_DOUBLING + 1;

@@ -1,9 +1,13 @@
-/** Shows the envelopes of the codec (docs/reference/codec-format.md) as what they stand for. */
+/**
+ * Finds the payload codec's envelopes in JSON text, so that tools can show a label in their place. An envelope is the JSON object that
+ * replaces a value which an SDK has encrypted (sealed) with the key of a subject such as a customer, stored outside the broker, or encoded
+ * as binary. docs/reference/codec-format.md has the format. The text may be truncated, as long variables are in searches.
+ */
 
-/** `cut`: the text ends before it says more. */
+/** What an envelope stands for. The form is `cut` if the text is truncated before the form is known. */
 export interface EnvelopeSummary {
   readonly form: 'sealed' | 'stored' | 'sealed and stored' | 'binary' | 'cut';
-  /** As JSON text. */
+  /** The subject as JSON text; empty if the value is not sealed. */
   readonly subject: string;
   readonly bytes: number;
 }
@@ -23,7 +27,7 @@ export function withEnvelopeLabels(json: string, label: (envelope: EnvelopeSumma
   });
 }
 
-/** A sealed value. `envelope`: its JSON text, if that is whole and has the content in it. */
+/** A sealed value. `envelope` is its JSON text, unless that is truncated or the content is stored elsewhere. */
 export interface Seal {
   readonly subject: string;
   readonly envelope: string | undefined;

@@ -1,4 +1,4 @@
-/** The mapping of a migration that needs no decision, for the web page and for `millrace migrate`. */
+/** Computes the default mapping for migrating instances between two versions of a process, for the web page and for `millrace migrate`. */
 
 /** What decides whether two elements with one id are the same. */
 export interface Comparable {
@@ -8,8 +8,8 @@ export interface Comparable {
 }
 
 /**
- * The ids that both processes have, for elements of the same type. Each of them is mapped to itself. A mapped event keeps its
- * subscription, so one that waits for another name is no counterpart; unmapped, it subscribes anew.
+ * The ids that both processes have for elements of the same type. Each is mapped to itself. An event that now waits for another message or
+ * signal is left out, because a mapped event would keep its old subscription, whereas an unmapped one subscribes anew.
  */
 export function equalElements(source: ReadonlyMap<string, Comparable>, target: ReadonlyMap<string, Comparable>): readonly string[] {
   return [...source].flatMap(([id, { type, awaited }]) => {

@@ -1,6 +1,9 @@
-/** Tells the open jobs of the statistic `jobs` apart by what they do. */
+/** Splits a count of open jobs from the history into phases: waiting, running and so on. The counts of the history overlap. */
 
-/** An item of that statistic, asked `withLeases`. */
+/**
+ * An item of the statistic `jobs`, requested with `withLeases`. `waiting` includes the jobs that are `leased` or `backingOff`, and
+ * `suspended` includes `leasedSuspended`. `parked` jobs sleep or wait durably, and `failed` ones are stopped by an incident.
+ */
 export interface JobGroup {
   readonly waiting: number;
   readonly failed: number;

@@ -1,10 +1,16 @@
-/** Counts jobs and runs by state. Every view takes its figures from here, so that they agree. */
+/**
+ * Counts jobs and runs (enqueued jobs) by state. Every view takes its figures from here, so that they agree. A job is parked while no
+ * worker may take it yet, for example during a durable sleep.
+ */
 import { jobProcessId } from '../core/protocol/job-definition.ts';
 import { type JobGroup, jobsByPhase } from './job-counts.ts';
 
 type ProcessJobs = JobGroup & { readonly tenantId: string; readonly processDefinitionId: string };
 
-/** An item of the statistic `runTypes`. */
+/**
+ * An item of the statistic `runTypes`: the runs of one job type. `inLine` wait for an earlier run of their sequence, and `lackingWorker`
+ * for a worker that can continue them. `hasMoreParked`: not all parked runs were counted.
+ */
 export interface RunsOfType {
   readonly type: string;
   readonly tenantId: string;
@@ -24,7 +30,7 @@ export interface StateCounts {
   readonly counts: Readonly<Record<CountedState, number>>;
   /** The states that may have more than were counted. */
   readonly capped: readonly CountedState[];
-  /** Those of the waiting and the retrying ones that a suspension holds. */
+  /** How many of the waiting and retrying jobs are blocked by a suspension. */
   readonly suspended: number;
 }
 
@@ -32,7 +38,7 @@ export function isOfRuns({ tenantId, processDefinitionId }: ProcessJobs, runs: R
   return tenantId === runs.tenantId && processDefinitionId === jobProcessId(runs.type);
 }
 
-/** `runs` tell the parked jobs of their groups apart, and add those that have ended as failed. */
+/** Combines both statistics. `runs` splits the parked jobs of its job types by cause, and adds the runs that have ended as failed. */
 export function countByState(groups: readonly ProcessJobs[], runs: readonly RunsOfType[]): StateCounts {
   const sum = <N extends string>(items: readonly Readonly<Record<N, number>>[], name: N): number =>
     items.reduce((total, item) => total + item[name], 0);

@@ -1,4 +1,7 @@
-/** How far an upgrade is. `millrace status` and the web page say the same. */
+/**
+ * Summarizes a rolling upgrade for `millrace status` and the web page: which members run which build, and whether the feature level (the
+ * formats that the cluster may write) can be raised.
+ */
 
 /** The software of a broker or gateway. */
 interface MemberBuild {

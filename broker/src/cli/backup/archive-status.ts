@@ -1,4 +1,4 @@
-/** What `millrace status` says about the archive. */
+/** What `millrace status` says about the archive, the cluster's continuous backup. A base is a full copy of a partition in it. */
 import type { ClusterState } from '@millrace/client';
 import { shownId } from '../partition-ids.ts';
 

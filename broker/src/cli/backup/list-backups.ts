@@ -1,4 +1,7 @@
-/** `millrace backup list`: shows what an archive can restore. */
+/**
+ * `millrace backup list`: shows what an archive (a cluster's continuous backup) can restore. The archive has bases, which are full copies
+ * of a partition, and the log after them. It is divided into timelines: each restore or promotion of a standby begins a new one.
+ */
 import { readCatalogue, type TimelineCatalogue } from '../../shell/downstream/archive/catalogue.ts';
 import { partsOfBase } from '../../shell/downstream/archive/format/bases.ts';
 import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';

@@ -1,4 +1,4 @@
-/** `millrace backup`: makes the brokers take a base of each partition. */
+/** `millrace backup`: makes the brokers write a base, a full copy of state and history, of each partition to the archive. */
 import type { Client } from '@millrace/client';
 import { print, printResult, printTable } from '../output.ts';
 import { shownId } from '../partition-ids.ts';

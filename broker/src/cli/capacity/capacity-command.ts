@@ -18,7 +18,7 @@ export interface CapacityOptions extends WorkloadOptions {
   readonly json: boolean;
 }
 
-/** Brokers, and how many of them have each partition. */
+/** The cluster sizes in the table, as pairs of brokers and replication factor. */
 const SIZES: readonly (readonly [number, number])[] = [
   [1, 1],
   [3, 3],
@@ -28,7 +28,7 @@ const SIZES: readonly (readonly [number, number])[] = [
 /** From this share of the processors on, other programs make the brokers seem slower than they are. */
 const OTHERS_SHARE_MAX = 0.1;
 
-/** Measures a broker alone and a cluster, and prints what follows for others. */
+/** Measures a single broker and a small cluster, and prints the estimated throughput of other cluster sizes. */
 export async function printCapacity(options: CapacityOptions): Promise<void> {
   const { cores = availableParallelism(), seconds = 15, folder = tmpdir(), target } = options;
   const workload = workloadOf(options);

@@ -33,7 +33,7 @@ export function costsOf(alone: Pick<Measured, 'cpuMicros' | 'cores'>, cluster: P
   return {
     leaderMicros: alone.cpuMicros,
     followerMicros: Math.max(0, (cluster.cpuMicros - alone.cpuMicros) / (MEASURED_REPLICAS - 1)),
-    // One thread is always busy; the rest was seen.
+    // A broker can always keep one processor busy. More count only if that was measured.
     coresMax: Math.max(1, alone.cores),
   };
 }

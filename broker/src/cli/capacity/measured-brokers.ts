@@ -10,7 +10,7 @@ const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 /** Longest wait until all brokers are ready, in milliseconds. */
 const READY_MS_MAX = 60_000;
 const HOST = '127.0.0.1';
-/** Who stops the command must find no broker and no data of it. */
+/** On these signals, the brokers are ended and their data is removed before the command exits. */
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** Where a broker can be reached, host:port. */
@@ -100,7 +100,7 @@ function ready(child: ChildProcess): Promise<Addresses> {
 
 async function end(children: readonly ChildProcess[], folder: string): Promise<void> {
   const running = children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
-  // Nobody needs their data.
+  // SIGKILL is enough, because their data is deleted.
   await Promise.all(running.map((child) => new Promise((resolve) => child.once('close', resolve).kill('SIGKILL'))));
   rmSync(folder, { recursive: true, force: true });
 }

@@ -1,11 +1,17 @@
-/** Prints the clusters of a fleet for people. */
+/**
+ * Prints the clusters of a fleet (the clusters behind one proxy) as a table. The home is the cluster that takes deployments and changes the
+ * list of clusters. A foreign cluster speaks only Zeebe's protocol. A lost one is one that an operator has declared gone.
+ */
 import type { FleetCluster, FleetState } from '@millrace/client';
 import { print, printError, printTable } from '../output.ts';
 import { count } from '../queries/text.ts';
 
 export const NO_FLEET = "this cluster is in no fleet: 'millrace proxy --clusters ADDRESS,ADDRESS' founds one";
 
-/** `3 instances, 1 message`, `nothing`. Undefined: the cluster has not said it, or not for all its partitions. */
+/**
+ * The work that remains in a cluster, such as `3 instances, 1 message` or `nothing`. Undefined if the cluster has not reported it, or if it
+ * reports nothing while some partitions do not answer.
+ */
 export function describeLeft({ report }: FleetCluster): string | undefined {
   if (report === undefined) return undefined;
   const { instances, messages, ids, deliveries, batchOperations, startTimers } = report.left;
@@ -22,13 +28,13 @@ export function describeLeft({ report }: FleetCluster): string | undefined {
 }
 
 export function healthOf({ reachable, report, problems }: FleetCluster): string {
-  // With a report, it answers with other data than the list names.
+  // A report means that the cluster answers, but with other data than the fleet's list expects, as after a restore.
   if (reachable === false) return report === undefined ? 'unreachable' : 'not accepted';
   if (problems.length > 0 || (report?.silentPartitions.length ?? 0) > 0) return 'unhealthy';
   return report?.behind === true ? 'catching up' : 'healthy';
 }
 
-/** What is wrong with a cluster, and what to do. Nobody waits for a lost one. */
+/** What is wrong with a cluster, and what to do. A lost cluster has no faults, because the fleet no longer waits for it. */
 function faultsOf({ clusterId, state, reachable, problems, report, addresses }: FleetCluster): readonly string[] {
   if (state === 'lost') return [];
   const status = `millrace status --address ${addresses.join(',')}`;

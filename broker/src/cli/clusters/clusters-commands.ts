@@ -1,4 +1,7 @@
-/** `millrace clusters`: shows and changes the list of the clusters behind a proxy, at a proxy or at any broker of the fleet. */
+/**
+ * `millrace clusters`: shows and changes the list of the clusters behind a proxy, at a proxy or at any broker of the fleet. The fleet is
+ * that set of clusters. Its home is the one that takes deployments and changes the list. A foreign cluster speaks only Zeebe's protocol.
+ */
 import { type FleetCluster, type FleetState, MillraceError } from '@millrace/client';
 import {
   costOfForce,
@@ -54,7 +57,7 @@ const commands: readonly ClientCommand[] = [
         foreign: options.isSet('foreign'),
         foreignId: wholeNumber(options.text('foreignId'), '--foreign-id'),
       });
-      // A cluster that is in the list already keeps its weight in the first call.
+      // `addCluster` does not change the weight of a cluster that is already listed, so set it separately.
       if (weight !== undefined) await client.setClusterWeight({ clusterId: added.clusterId, weight });
       const costs = added.foreign ? costOfForeign(added.clusterId, options.text('foreignId') !== undefined) : [];
       for (const line of costs) printError(`Warning: ${line}`);

@@ -10,7 +10,7 @@ import { warnOfDeployed } from './foreign-models.ts';
 import { isComplete, moveRequest, printOutcome } from './move-run.ts';
 import { unlessPassing } from './passing-errors.ts';
 
-/** Time between two looks at what is left, ms. */
+/** Time between two polls of what is left, ms. */
 const POLL_MS = 1_000;
 /** Longest wait without `--timeout`. Instances can run for months. */
 const TIMEOUT_DEFAULT: Duration = '24h';

@@ -4,14 +4,17 @@ import type { CommandCall } from '../client-command.ts';
 import { type MoveOutcome, moveRequest, runMove } from './move-run.ts';
 import { unlessPassing } from './passing-errors.ts';
 
-/** Before each round, so that reports and the history have caught up, ms. */
+/** Pause before each round, so that the cluster's report and its history have caught up, ms. */
 const PAUSE_MS = 1_000;
-/** Rounds in a row that move nothing, after which the rest counts as unmovable. Some refusals pass. */
+/** After this many consecutive rounds that move nothing, the rest counts as unmovable. One is too few, as some refusals are temporary. */
 const IDLE_ROUNDS_MAX = 2;
-/** Rounds in a row in which the cluster cannot be asked. */
+/** The command gives up after this many consecutive rounds in which the cluster cannot be reached. */
 const FAILED_ROUNDS_MAX = 600;
 
-/** Returns the sum of all rounds, with the refusals of the last one. One operation has a limited size, and knows only what the history has. */
+/**
+ * Moves in rounds, each one batch operation, because an operation has a limited size and finds only what the history already has. Returns
+ * the totals of all rounds, with the refusals of the last one.
+ */
 export async function evacuate(call: CommandCall, clusterId: number, deadlineMs = Number.POSITIVE_INFINITY): Promise<MoveOutcome> {
   const request = moveRequest({ sourceClusterId: clusterId, allowsSignals: call.options.isSet('allowSignals'), withMessages: true });
   let sum: MoveOutcome | undefined;

@@ -1,6 +1,9 @@
-/** Proposes weights and moves that even out the utilization of a fleet. */
+/**
+ * Proposes changes that even out the utilization of a fleet of clusters: new weights, which set each cluster's share of new instances, and
+ * moves of running instances.
+ */
 
-/** What was measured of a healthy cluster that is active or draining. Parts are from 0 to 1. */
+/** The measured load of a healthy cluster that is active or draining. `cpu`, `memory` and `disk` are utilizations from 0 to 1. */
 export interface ClusterLoad {
   readonly clusterId: number;
   readonly isDraining: boolean;
@@ -21,7 +24,7 @@ export interface FleetPlan {
   readonly warnings: readonly string[];
 }
 
-/** From these on, a cluster is short of the resource. */
+/** At or above these utilizations, a cluster is short of the resource. */
 const SHORT = { cpu: 0.85, memory: 0.8, disk: 0.9 } as const;
 /** Below this load, CPU time says more about idle work than about capacity. */
 const MEASURABLE = { cpu: 0.1, instancesPerSecond: 1 } as const;
@@ -30,7 +33,7 @@ const CPU_TOLERANCE = 0.15;
 /** One plan changes a weight by at most this factor, because batching makes CPU time grow slower than the load. */
 const WEIGHT_FACTOR_MAX = 2;
 const WEIGHT_MAX = 1_000_000;
-/** A surplus is moved only if it is this part of the cluster's fair share, and so many instances. */
+/** A cluster's surplus of instances is moved only if it is at least this fraction of its fair share, and at least this many instances. */
 const SURPLUS_MIN = { part: 0.2, instances: 100 } as const;
 
 /** Returns the resource that runs out first, and the part of it that is free. */
@@ -62,7 +65,7 @@ function lackOfSpace(load: ClusterLoad): string | undefined {
   return resource && `its ${resource} is ${percent(load[resource])} full`;
 }
 
-/** Weights follow the capacity: the instances that a cluster starts for its CPU time. */
+/** Proposes weights in proportion to capacity, measured as instances started per CPU time. A cluster short of memory or disk is halved. */
 function proposedWeights(loads: readonly ClusterLoad[]): FleetPlan['weights'] {
   const roomy = loads.filter((load) => lackOfSpace(load) === undefined);
   if (roomy.length === 0) return [];
@@ -82,7 +85,7 @@ function proposedWeights(loads: readonly ClusterLoad[]): FleetPlan['weights'] {
   });
 }
 
-/** Running instances follow the weights. The largest surplus fills the largest gap, which needs few moves. */
+/** Proposes moves that distribute running instances by weight. The largest surplus fills the largest gap, which needs few moves. */
 function proposedMoves(serving: readonly ClusterLoad[], draining: readonly ClusterLoad[]): FleetPlan['moves'] {
   const all = [...serving, ...draining];
   const perWeight = sum(all, ({ instances }) => instances) / sum(serving, ({ weight }) => weight);

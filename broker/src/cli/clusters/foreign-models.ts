@@ -1,4 +1,4 @@
-/** Names the models that go wrong while a foreign cluster is in the fleet. */
+/** Warns of BPMN models that misbehave while the fleet of clusters includes a foreign one: a cluster that speaks only Zeebe's protocol. */
 import type { Client } from '@millrace/client';
 import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
 import { printError } from '../output.ts';
@@ -14,7 +14,7 @@ const CATCHING: ReadonlySet<ExecutableElement['type']> = new Set([
   'RECEIVE_TASK',
 ]);
 
-/** One line for each name that both starts a process and is awaited, and one for the timer start events. */
+/** One warning for each message or signal that both starts a process and is awaited by one, and one for all timer start events. */
 export function foreignWarnings(processes: readonly ExecutableProcess[], clusterId: number): readonly string[] {
   const starting = new Set(processes.flatMap(({ root }) => root.startEvents.flatMap(nameOf)));
   const lines = processes.flatMap(({ id, root, elements }) => {

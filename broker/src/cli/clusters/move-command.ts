@@ -38,7 +38,7 @@ async function move(call: CommandCall): Promise<boolean> {
     say('Nothing was changed. Add --yes to move them, or --dry-run to see which ones cannot move.');
     return false;
   }
-  // Instances that have started since the preview are not meant.
+  // The limit keeps out instances that have started since the count that the user confirmed.
   const run = total === 0 ? NOTHING : await runMove(call, { ...request, limit: total });
   const outcome = { ...run, refused: [...named.refused, ...run.refused] };
   if (json) printResult({ ...outcome, isDryRun }, true);
@@ -46,7 +46,10 @@ async function move(call: CommandCall): Promise<boolean> {
   return isComplete(outcome);
 }
 
-/** Returns the present keys of named instances. A filter would leave out silently those that do not fit, so they are refused here. */
+/**
+ * Returns the current keys of the instances named on the command line. Those that cannot move are listed as refused here, because the
+ * filter of the batch operation would skip them silently.
+ */
 async function lookUp(client: Client, names: readonly string[], from: number, processId: string | undefined) {
   const keys: ProcessInstanceKey[] = [];
   const refused: RefusedInstance[] = [];

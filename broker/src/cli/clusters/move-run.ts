@@ -1,4 +1,6 @@
-/** Starts a move as a batch operation, shows its progress, and lists what was refused. */
+/**
+ * Moves process instances to another cluster: starts the batch operation, shows its progress, and lists the instances that were refused.
+ */
 import { userInfo } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { BatchOperation, BatchRequest, Client, Key } from '@millrace/client';
@@ -10,10 +12,10 @@ import { print } from '../output.ts';
 import { count } from '../queries/text.ts';
 import { unlessPassing } from './passing-errors.ts';
 
-/** Time between two looks at the operation, and least time between two lines of progress, ms. */
+/** Time between two polls of the operation, and least time between two lines of progress, ms. */
 const POLL_MS = 250;
 const PROGRESS_MS = 2_000;
-/** After so long without progress the command says so, and after the second time it stops watching, ms. */
+/** Times without progress after which the command reports a stall, and after which it stops watching, ms. */
 const STALLED_MS = 10_000;
 const STALLED_MS_MAX = 600_000;
 /** Refused instances that are printed for each kind of reason. */
@@ -37,9 +39,9 @@ export interface MoveOutcome {
   readonly state: BatchOperation['state'];
   /** In a dry run: those that can move. */
   readonly moved: number;
-  /** They have ended before their turn. */
+  /** Instances that ended by themselves before they could be moved. */
   readonly ended: number;
-  /** They have not had their turn. */
+  /** Instances that the operation has not reached yet. */
   readonly pending: number;
   readonly refused: readonly RefusedInstance[];
 }
@@ -93,7 +95,7 @@ function progressLine({ state, pending }: MoveOutcome, total: number, isStalled:
     : done;
 }
 
-/** The refusals are read only at the end. */
+/** Reads the counts of an operation. The refused instances are read only when the operation has ended. */
 async function outcomeOf(client: Client, batchOperationKey: Key): Promise<MoveOutcome> {
   const operation = await client.batchOperations.get(batchOperationKey);
   const { state, endDate, operationsTotalCount: total, operationsCompletedCount: moved, operationsFailedCount: failedCount } = operation;

@@ -1,4 +1,4 @@
-/** A person would rather have an answer without one cluster than none, if they are told so. */
+/** Lets CLI queries through a proxy succeed while a cluster is missing. A partial answer with a warning is more useful than none. */
 import { createFetch } from '@millrace/client';
 import { printError } from '../output.ts';
 
@@ -13,7 +13,7 @@ export function partialFetch(): typeof fetch {
   const send = createFetch();
   return async (url, init) => {
     const headers = new Headers(init?.headers);
-    // A form goes to the token endpoint, for which the gateway's name and the client's certificate are not meant.
+    // A form is an OAuth token request. It must not use the gateway's TLS server name or the client's certificate.
     if (headers.get('content-type')?.startsWith('application/x-www-form-urlencoded')) return fetch(url, init);
     headers.set('millrace-partial', 'true');
     const response = await send(url, { ...init, headers });

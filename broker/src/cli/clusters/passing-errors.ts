@@ -1,7 +1,7 @@
-/** Drains and moves take long, and meanwhile proxies and clusters are restarted. */
+/** Recognizes transient errors. Drains and moves take long, and must survive restarts of proxies and clusters. */
 import { MillraceError } from '@millrace/client';
 
-/** The REST API says RESOURCE_EXHAUSTED for a cluster that is down, so that clients repeat the query. */
+/** The transient codes. The REST API uses RESOURCE_EXHAUSTED for a cluster that is down, so that clients repeat the query. */
 const PASSING: ReadonlySet<string> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'RESOURCE_EXHAUSTED']);
 
 /** Returns null for an error that waiting may fix, and throws any other. */

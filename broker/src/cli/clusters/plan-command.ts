@@ -1,4 +1,7 @@
-/** `millrace clusters plan`: measures the clusters, proposes weights and moves, and carries them out. */
+/**
+ * `millrace clusters plan`: measures the load of the clusters, and proposes weights (shares of new instances) and moves of running
+ * instances that even it out. With `--apply`, it carries them out.
+ */
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Duration, type FleetCluster, type FleetClusterReport, type FleetState, parseDuration } from '@millrace/client';
 import { BATCH_ITEMS_MAX } from '../../core/protocol/values/batch-operation.ts';
@@ -11,7 +14,7 @@ import { evacuate } from './evacuation.ts';
 import { type ClusterLoad, type FleetPlan, headroomOf, percent, planFleet } from './fleet-plan.ts';
 import { ALLOW_SIGNALS, isComplete, type MoveOutcome, moveRequest, printOutcome, runMove } from './move-run.ts';
 
-/** Clusters measure once in this time, ms. */
+/** Clusters measure their load once in this interval, ms. */
 const SAMPLE_MS = 1_000;
 const SAMPLES_MAX = 3_600;
 const MEASURE_DEFAULT: Duration = '5s';
@@ -53,7 +56,7 @@ function loadOf(cluster: FleetCluster, samples: readonly FleetState[]): ClusterL
     backlog: Math.round(mean(({ backlog }) => backlog)),
     instances: report.left.instances,
     cpu: mean(({ utilization }) => utilization.cpu),
-    // The lowest has the least garbage.
+    // The lowest sample includes the least uncollected garbage.
     memory: Math.min(...reports.map(({ utilization }) => utilization.memory)),
     disk: report.utilization.disk,
   };
@@ -114,10 +117,10 @@ async function apply(call: CommandCall, loads: readonly ClusterLoad[], { weights
 async function* moveFrom(call: CommandCall, source: ClusterLoad, moves: FleetPlan['moves']): AsyncGenerator<MoveOutcome> {
   if (moves.length === 0) return;
   const common = { sourceClusterId: source.clusterId, allowsSignals: call.options.isSet('allowSignals') };
-  // The plan counts called instances, too, and those follow their roots.
+  // The plan counts called instances too, but a move selects root instances, which take their called ones along. So scale the number.
   const roots = await call.client.batchOperations.count(moveRequest(common));
   const rootShare = roots === BATCH_ITEMS_MAX ? 1 : Math.min(1, roots / source.instances);
-  // An instance with a business id can be only in the cluster that owns the id.
+  // Instances with a business id are left out: the id determines their cluster.
   for (const { to, instances } of moves)
     yield await runMove(
       call,

@@ -1,11 +1,14 @@
-/** What `millrace status` says about a proxy, and about the fleet of a cluster. */
+/**
+ * What `millrace status` says about a proxy, and about the fleet (the clusters behind one proxy) that a cluster belongs to. The home is the
+ * cluster that takes deployments and changes the list of clusters.
+ */
 import type { Client, FleetState } from '@millrace/client';
 import { UsageError } from '../exit.ts';
 import { print, printResult } from '../output.ts';
 import { count } from '../queries/text.ts';
 import { printClusters, printFaults } from './cluster-table.ts';
 
-/** Returns the list that the gateway has, without asking other clusters. Undefined: it knows no fleets, or does not say. */
+/** Returns the gateway's own list of clusters, without asking other clusters. Undefined if the call fails or is not supported. */
 export function localFleet(client: Client): Promise<FleetState | undefined> {
   return client.listClusters({ localOnly: true }, { retry: false }).catch(() => undefined);
 }

@@ -1,6 +1,10 @@
 /**
- * Decides whether an erasure may destroy the keys of its value. The uses that writers have noted beside the key say whose it is. Earlier
- * releases note none, so the sealed values in the cluster can refute that, and prove it in their place.
+ * Decides whether `millrace erase --keys` may delete the encryption keys of the erased value, which cannot be undone.
+ *
+ * The payload codec encrypts ("seals") data with one key for each subject, such as a customer id. Deleting a key is safe only if the erased
+ * variable is the one that the codec takes subjects from, and nobody else needs the key. There are two kinds of evidence. Writers record
+ * each key's uses beside it: variable name, tenant and cluster. Earlier releases record none, so the sealed values in the cluster are
+ * inspected too, and can refute or replace that record. A holder is an instance, message or schedule with sealed values.
  */
 import type { Client, Erasure, ErasureRequest } from '@millrace/client';
 import type { Problem } from '../../core/protocol/problem.ts';
@@ -8,10 +12,10 @@ import { isSameCluster } from '../../shell/downstream/archive/format/timelines.t
 import type { KeyFolder, KeyUse } from './key-folder.ts';
 import { type Holder, holdersOf, PartialView } from './sealed-values.ts';
 
-/** Instances, messages and schedules that are read to learn whether the variable is the subject: so many of the value, and of any. */
+/** Most holders that are sampled to learn whether the variable names the subject: this many for the erased value, and this many for any. */
 const SAMPLES_MAX = 50;
 
-/** `skip`: there is no key, and the mark of a deletion might lock out another customer with that id. */
+/** `skip`: there is no key to delete. Deleting anyway would leave a tombstone, which might lock out another customer with the same id. */
 export type KeyVerdict = 'delete' | 'skip' | Problem;
 
 export class KeyCheck {
@@ -65,7 +69,7 @@ export class KeyCheck {
     return tenants.size > 1 ? `the tenants ${[...tenants].join(' and ')} share this id, so another tenant may need the key` : undefined;
   }
 
-  /** Says who else would lose values, or that the folder is the wrong one. */
+  /** Returns why deleting the key would harm other data, or why the key folder is the wrong one. Undefined if neither is found. */
   async #harm(planned: Erasure, hasKey: boolean, isNamed: boolean): Promise<string | undefined> {
     const erased = {
       instance: new Set<string>(planned.instances.map(({ processInstanceKey }) => processInstanceKey)),
@@ -89,13 +93,18 @@ export class KeyCheck {
     return undefined;
   }
 
-  /** A stored or cut value cannot be tried, so it counts. */
+  /**
+   * Whether a key of this folder may have sealed the holder. An offloaded or truncated value cannot be test-decrypted, so it counts as yes.
+   */
   async #mayOpen({ seals }: Holder): Promise<boolean> {
     const envelope = seals.find((seal) => seal.envelope !== undefined)?.envelope;
     return envelope === undefined || (await this.#folder.opens(envelope));
   }
 
-  /** What has ended may lose the values of this customer, but no others. `isNamed`: the key is known to be of this variable. */
+  /**
+   * Checks a holder that uses the key but is not erased. If it is still active, it needs the key. If it has ended, it may lose this
+   * customer's values, but not another's. `isNamed`: the recorded uses show that the key belongs to the erased variable.
+   */
   async #harmToRemaining(holder: Holder, { sharedInstanceKeys }: Erasure, isNamed: boolean): Promise<string | undefined> {
     const { kind, id, isWaiting } = holder;
     const instance = kind === 'instance' ? await this.#client.instances.get(id) : undefined;
@@ -105,7 +114,10 @@ export class KeyCheck {
     return `${kind} ${id} needs the key and does not have the value in '${this.#variable}', so the key may be another customer's`;
   }
 
-  /** Counts the holders that this folder has sealed for the value of their variable, less those that are sealed only for other values. */
+  /**
+   * Weighs the evidence that the variable names the subject, over a sample of holders. It adds one for each that this folder has sealed for
+   * the value of its variable, and subtracts one for each that is sealed only for other subjects.
+   */
   async #balance(subject?: string): Promise<number> {
     const samples = new Map<string, { readonly holder: Holder; readonly subjects: Set<string> }>();
     for await (const holder of holdersOf(this.#client, subject)) {
@@ -115,7 +127,7 @@ export class KeyCheck {
     }
     let balance = 0;
     for (const { holder, subjects } of samples.values()) {
-      // Those of the value are counted on their own.
+      // Holders of the erased value are counted by the other call, which passes `subject`.
       if (subject === undefined && subjects.has(this.#subject)) continue;
       const named = (await holder.ids()).filter(({ path }) => path.endsWith(`.${this.#variable}`));
       const exact = named.filter(({ path }) => path === `.${this.#variable}`);

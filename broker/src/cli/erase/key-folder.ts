@@ -1,17 +1,20 @@
-/** The key store of the codec that `millrace erase --keys` names. */
+/**
+ * Opens the folder of encryption keys that `millrace erase --keys` names. The package @millrace/codec encrypts ("seals") values with one
+ * key for each subject, such as a customer id. An envelope is the JSON form of a sealed value.
+ */
 import { statSync } from 'node:fs';
 import { loadAddOn } from '../add-on.ts';
 import { UsageError } from '../exit.ts';
 import { pathArgument } from '../path-argument.ts';
 
-/** See `KeyUse` of the codec. */
+/** What a writer has recorded about its use of a key: the variable that named the subject, the tenant and the cluster. */
 export type KeyUse = Readonly<Partial<Record<'subjectName' | 'tenantId' | 'clusterIdentity', string>>>;
 
 interface CodecPackage {
   folderKeys(path: string): {
     get(subject: string, id: string): Promise<unknown>;
     delete(subject: string): Promise<number>;
-    /** An earlier package lacks it. */
+    /** Missing in earlier versions of the package. */
     keyUses?(subject: string): Promise<readonly KeyUse[]>;
   };
   createCodec(options: object): { decode(variables: object): Promise<unknown> };
@@ -31,17 +34,17 @@ export async function openKeyFolder(given: string): Promise<KeyFolder> {
     throw new UsageError(`--keys '${folder}' is not a folder: name the one that the codec's folderKeys uses`);
   const addOn = await loadAddOn<CodecPackage>('@millrace/codec');
   const keys = addOn.folderKeys(folder);
-  // A reader takes the subject from the envelope.
+  // This codec only decrypts, and takes the subject from each envelope, so the name given here is a dummy.
   const codec = addOn.createCodec({ encrypt: { keys, variables: [], subject: 'subject' } });
   return {
-    // A rotation keeps the first key.
+    // Key 1 shows whether the subject has any keys, because a rotation keeps it.
     stateOf: (subject) =>
       keys.get(subject, '1').then((key) => (key === undefined ? 'absent' : 'present'), byFailure({ 'key-deleted': 'deleted' as const })),
     usesOf: async (subject) => (await keys.keyUses?.(subject)) ?? [],
     opens: (envelope) =>
       codec
         .decode({ value: JSON.parse(envelope) as unknown })
-        // The deleted key is that of another subject's value inside it.
+        // `key-deleted` counts as success: it refers to another subject's value that is nested in the envelope.
         .then(() => true, byFailure({ damaged: false, malformed: false, 'key-missing': false, 'key-deleted': true })),
     delete: (subject) => keys.delete(subject),
   };

@@ -1,4 +1,7 @@
-/** Searches a cluster for the values that the codec has sealed, in all tenants that the caller may read. */
+/**
+ * Searches a cluster for the values that the payload codec has encrypted ("sealed"), in all tenants that the caller may read. Each is
+ * sealed with the key of one subject, such as a customer id. `millrace erase` uses this to see who needs a key before it deletes the key.
+ */
 import { type Client, MillraceError, type SearchResult, type Variable } from '@millrace/client';
 import { stringifyJson } from '@millrace/client/internal';
 import { ENVELOPE_MEMBER } from '../../core/feel/envelope.ts';
@@ -7,7 +10,7 @@ import { sealPattern } from '../../shell/gateway/service/erasure/find-sealed.ts'
 import { idsOf } from '../../shell/gateway/service/erasure/subject.ts';
 import { type Seal, sealsIn } from '../../summaries/envelopes.ts';
 
-/** Messages come whole, and a page has a limit of bytes. */
+/** Small pages, because a message comes with all its variables, and a page has a limit of bytes. */
 const MESSAGES_PER_PAGE = 4;
 
 /** A variable, step, message or schedule with sealed values. */
@@ -19,11 +22,11 @@ export interface Holder {
   readonly seals: readonly Seal[];
   /** Whether it is a schedule or a buffered message. */
   readonly isWaiting: boolean;
-  /** Reads the plain ids of the whole instance, message or schedule. */
+  /** Reads the unencrypted values that may be ids, with their paths, from the entire instance, message or schedule. */
   ids(): Promise<readonly JsonId[]>;
 }
 
-/** Yields what has values of one subject, or of any. Rejects if a cluster or a partition is missing. */
+/** Yields the holders of values sealed for `subject`, or for any subject. Rejects if a cluster or a partition is missing. */
 export async function* holdersOf(client: Client, subject?: string): AsyncGenerator<Holder> {
   for await (const { json, ...place } of candidates(client, subject)) {
     const seals = sealsIn(json).filter((seal) => subject === undefined || seal.subject === subject);

@@ -15,7 +15,7 @@ import type { Resource } from './process-modules.ts';
 interface Lack extends Need, Running {
   readonly processId: string;
   readonly version: number;
-  /** `--retired` names it. */
+  /** Whether `--retired` names it, by which the user confirms that their programs still serve it. */
   readonly isRetired: boolean;
 }
 

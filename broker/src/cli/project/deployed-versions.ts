@@ -9,7 +9,7 @@ const PAGE_SIZE = 1_000;
 /** A client without a tenant deploys to this one, while its searches find all that it may read. */
 const DEFAULT_TENANT = '<default>';
 
-/** Longest wait for the history, and the time between two looks at it, ms. */
+/** Longest wait for the history, and the time between two polls, ms. */
 const BEHIND_MS_MAX = 60_000;
 const POLL_MS = 100;
 

@@ -15,7 +15,7 @@ import { loadModules } from './process-modules.ts';
 
 /** The folder is polled: file events get lost in containers and on network drives, and would need a watch on node_modules. */
 const POLL_INTERVAL_MS = 250;
-/** Files and folders that one look may meet. */
+/** Most files and folders that one scan may visit. */
 const ENTRIES_MAX = 20_000;
 
 /** Runs until SIGTERM or SIGINT, and resolves with the exit code. A refused deployment is printed, and the last good one stays. */
@@ -42,7 +42,7 @@ export async function runDev(dir: string, flags: ConfigSources['flags']): Promis
       await sleep(POLL_INTERVAL_MS);
       const [before, state] = [stamp, look()];
       stamp = stampOf(state);
-      // An editor may be in the middle of saving.
+      // Deploy only when two scans agree, because an editor may be in the middle of saving.
       if (stamp === before) await deployer.follow(state, stamp);
     }
   } finally {
@@ -88,7 +88,7 @@ class Deployer {
           : describe(await this.#client.deploy(resources, { signal: this.#signal, onlyChanged: true }));
       const warnings = [...state.problems, ...leftOut(state, resources, state.modules)].map((note) => `Warning: ${note}`);
       const report = [outcome, ...warnings].join('\n');
-      // A change of other code leaves every version as it is.
+      // A change to unrelated code deploys no new version, and the same report is not printed twice.
       if (report !== this.#report) print(report);
       this.#report = report;
     } catch (error) {

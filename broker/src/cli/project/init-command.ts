@@ -57,7 +57,10 @@ function nameOf(folder: string): string {
   return name === '' || /^millrace(-(parent|contract|client|testing))?$/.test(name) ? 'my-service' : name;
 }
 
-/** The files of a template by their path in the project. Their names there hide them from npm and from our own tools. */
+/**
+ * The files of a template, by their path in the project. Templates end in `.tmpl`, so that npm and our own tools ignore them. Lines that
+ * begin with `{{named}}` are kept only in a registry installation, and those with `{{copied}}` only in any other.
+ */
 function rendered(template: string, values: Readonly<Record<string, string>>): [path: string, text: string][] {
   const folder = join(BROKER, 'dist', 'templates', template);
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })

@@ -93,7 +93,10 @@ function awaitedBy({ type, trigger }: ExecutableElement): Comparable['awaited'] 
   return { kind: trigger.kind, name: trigger.name.kind === 'text' ? trigger.name.text : `=${trigger.name.expression.text.trim()}` };
 }
 
-/** Sequence flows count, because a path may wait at a join. Two of them are of one type if they connect the same ids. */
+/**
+ * The types by which elements and sequence flows are matched. Flows are included, because a token may wait on one at a join. Two flows have
+ * the same type if they connect the same ids.
+ */
 function typesOf({ id, elements, flows }: ExecutableProcess): ReadonlyMap<string, Comparable> {
   return new Map<string, Comparable>([
     ...[...elements.values()].flatMap((one) =>

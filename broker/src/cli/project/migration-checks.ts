@@ -6,7 +6,7 @@ export const MIGRATION_OVERRIDES = [
   ['--drop-compensation', 'migrate although completed activities can then no longer be compensated'],
 ] as const;
 
-/** A check that stays on is left out, because brokers of the last release refuse its name. */
+/** Returns the request fields that turn checks off. A check that stays on is omitted, because older brokers refuse these fields. */
 export function migrationChecks(options: CommandOptions): { readonly checkJoins?: false; readonly checkCompensation?: false } {
   return {
     ...(options.isSet('allowStranded') && { checkJoins: false }),

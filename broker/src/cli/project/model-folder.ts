@@ -6,9 +6,9 @@ import type { Resource } from './process-modules.ts';
 
 /** Hidden files, and what npm, Python and archivers keep. */
 const FOREIGN = /^(\..*|node_modules|__pycache__|__MACOSX)$/;
-/** They hold copies of the models. */
+/** Folders of build output, which are skipped because they hold copies of the models. */
 const BUILD_OUTPUT = new Set(['target', 'build', 'dist']);
-/** These names can also be a team's own. Such a folder holds dependencies if it has one of these files. */
+/** A folder with one of these names may also be a team's own. It is skipped as dependencies only if it has one of the listed files. */
 const DEPENDENCY_MARKS = new Map([
   ['vendor', ['modules.txt', 'autoload.php', 'bundle', '../Cargo.toml']],
   ['venv', ['pyvenv.cfg']],
@@ -67,7 +67,7 @@ export function lookAt(folder: string, entriesMax: number, dataDir?: string): Fo
 
 function holdsDependencies(folder: string): boolean {
   const name = basename(folder);
-  // Any version of `init` may have written it.
+  // `millrace init` copies our packages to `sdk`. Their version need not be this one.
   if (name === 'sdk') return entriesOf(folder, new Set(), []).some((entry) => /^millrace-broker-.*\.tgz$/.test(entry.name));
   return DEPENDENCY_MARKS.get(name)?.some((mark) => existsSync(join(folder, mark))) ?? false;
 }
@@ -90,7 +90,7 @@ function entriesOf(folder: string, seen: Set<string>, problems: string[]): reado
   }
 }
 
-/** Differs after each change that can change a deployment. */
+/** A fingerprint of the folder, which differs after each change that can affect a deployment. */
 export function stampOf({ models, modules, others }: FolderState): string {
   // A module may import any other.
   const stamps = [...models, ...modules, ...others.filter((path) => CODE.test(path) || NEAR_MISS.test(path))].map((path) => {

@@ -1,4 +1,7 @@
-/** Finds what an instance can still need from the programs around the broker, by where it stands. */
+/**
+ * Finds what a running process instance may still need from outside the broker, given its active elements. `millrace deploy --check` uses
+ * it to warn when new models drop something that old instances depend on.
+ */
 import type { ExecutableElement, ModelText } from '../../core/model/executable.ts';
 
 /** A job type to serve, a message or signal to send, or a process that is called. */
@@ -28,9 +31,9 @@ export function needsOf({ type, job, trigger, calledElement, executionListeners,
 }
 
 /**
- * The elements that are active or can still run while an instance is at `start`. Every condition is taken for possible. An active
- * scope does not count as beginning anew, because its active children stand for what is left of it, unless it repeats or may
- * still wait for a start listener.
+ * The elements that are active or can still run while an instance is at `start`. Every condition is assumed to be possible. An active scope
+ * is not entered again from its beginning, because its active children represent what remains of it. The exceptions are a scope that
+ * repeats, and one that may still wait for a start listener.
  */
 export function stillAhead(start: ExecutableElement): ReadonlySet<ExecutableElement> {
   const entered = new Set<ExecutableElement>();

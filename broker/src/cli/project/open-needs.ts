@@ -1,4 +1,7 @@
-/** Finds the jobs and messages that instances wait for now. After a migration, their model may name others. */
+/**
+ * Finds the job types and messages that running instances wait for right now, for `millrace deploy --check`. The model alone does not tell:
+ * after a migration, open jobs and subscriptions keep the names of the former version.
+ */
 import type { Client, ProcessDefinition } from '@millrace/client';
 import type { ExecutableElement } from '../../core/model/executable.ts';
 import { firstPage } from '../queries/first-page.ts';
@@ -23,7 +26,7 @@ export async function openNeeds(
   const found: (Need & Running)[] = [];
   for (const kind of ['job type', 'message'] as const) {
     const namesIn = (needs: readonly Need[]): string[] => needs.flatMap((need) => (need.kind === kind ? need.name : []));
-    // What an expression gives, or a handler waits for, is in no file.
+    // Only elements with fixed names are checked. Names that an expression computes, or that a handler awaits, appear in no model.
     const isFixed = (names: readonly string[]): boolean => names.length > 0 && !names.some((name) => name.startsWith('='));
     const ids = elements.filter((element) => isFixed(namesIn(needsOf(element)))).map(({ id }) => id);
     const where = { processDefinitionKey, elementId: { $in: ids } };

@@ -13,7 +13,7 @@ import type { Language } from './languages.ts';
 
 /** The folder of the package @millrace/broker. */
 export const BROKER = fileURLToPath(new URL('../../../', import.meta.url));
-/** In a clone, the build has put the files that are shipped here. */
+/** In a clone of the repository, the build puts the packages as they are shipped into this folder. */
 const OF_CLONE = join(BROKER, '..', 'dist', 'suite', 'node_modules', '@millrace');
 const SDKS = join(BROKER, 'dist', 'sdks');
 /** The package of a release has no copies of the SDKs, because they are published together with it. */
@@ -27,7 +27,7 @@ export function addOnPackages(): readonly string[] {
 
 /** Writes `millrace-NAME-VERSION.tgz` for each name, and replaces the folder with the SDK of the language. */
 export async function copyPackages(destination: string, names: readonly string[], language: Language): Promise<void> {
-  // Packing is what may fail, so it happens aside.
+  // Packing may fail, so it is done in a temporary folder, which leaves the project unchanged.
   const packed = mkdtempSync(join(tmpdir(), 'millrace-init-'));
   try {
     for (const name of names) await pack(packageFolder(name), join(packed, `millrace-${name}-${brokerVersion}.tgz`));

@@ -1,4 +1,7 @@
-/** Predicts the parallel joins for which the broker would refuse to migrate some instances, so that a command can stop before the first. */
+/**
+ * Predicts the parallel joins at which migrated instances would wait for ever, because a branch of the new version never begins for them.
+ * The broker refuses such instances one by one; with this, `millrace migrate` can stop before it has migrated any.
+ */
 import type { Client, ProcessDefinition } from '@millrace/client';
 import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
 import { comingFlows, parallelJoinsOf } from '../../core/model/reachability.ts';
@@ -42,14 +45,14 @@ export async function strandingJoins(
 function waitsForEver(join: ExecutableElement, ids: readonly string[], { source, target, mapping }: Migration): boolean {
   const before = ids.flatMap((id) => source.elements.get(id) ?? []);
   const after = ids.flatMap((id) => target.elements.get(mapping.get(id) ?? '') ?? []);
-  // An element without a counterpart is an obstacle of its own.
+  // An active element without a counterpart in the target is reported by another check.
   if (after.length < before.length) return false;
   let paths = comingFlows(join, after).length;
   for (const old of parallelJoinsOf(source)) {
     const coming = comingFlows(old, before).length;
     // While some paths are on their way to a join, the others have arrived.
     const arrived = coming === 0 ? 0 : old.incoming.length - coming;
-    // The broker refuses this instance.
+    // The broker refuses this instance for another reason: tokens wait at a join that is not mapped.
     if (arrived > 0 && !mapping.has(old.id)) return false;
     if (mapping.get(old.id) === join.id) paths += arrived;
   }

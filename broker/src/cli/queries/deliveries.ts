@@ -1,4 +1,6 @@
-/** The deliveries of a job as steps of `millrace trace-job`. They come from the memory of gateways, not from the log. */
+/**
+ * Adds the deliveries of a job to workers to the steps of `millrace trace-job`. Deliveries come from the memory of gateways, not the log.
+ */
 import type { JobDelivery } from '@millrace/client';
 
 /** One line of a trace. */
@@ -22,14 +24,14 @@ const ENDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Puts each delivery behind its activation: the last one for its worker that is not later. Its time is by another clock
- * than that of the log, so sorting by time could put it before.
+ * Inserts each delivery after its activation: the last activation for the same worker that is not later. Deliveries are timed by the
+ * gateway's clock and activations by the log's, so sorting by time could reverse the two.
  */
 export function withDeliveries(steps: readonly TraceStep[], deliveries: readonly JobDelivery[]): TraceStep[] {
   const behind = new Map<TraceStep | undefined, TraceStep[]>();
   for (const { worker, protocol, gateway, sentAt, state, settledAt } of deliveries) {
     const atMs = Date.parse(sentAt);
-    // A gateway keeps the beginning of a long name.
+    // A gateway truncates long worker names, so only the beginning is compared.
     const free = steps.filter((step) => !behind.has(step) && step.activatedFor?.slice(0, worker.length || 1) === worker);
     const activation = free.filter((step) => step.atMs <= atMs).at(-1) ?? free[0];
     const end = ENDS[state];
@@ -39,6 +41,6 @@ export function withDeliveries(steps: readonly TraceStep[], deliveries: readonly
       ...(end === undefined ? [] : [{ atMs: Date.parse(settledAt), what: end }]),
     ]);
   }
-  // The log may have lost the oldest activations.
+  // Deliveries without an activation come first: the oldest records may have been deleted from the log.
   return [...(behind.get(undefined) ?? []), ...steps.flatMap((step) => [step, ...(behind.get(step) ?? [])])];
 }

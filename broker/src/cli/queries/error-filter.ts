@@ -1,8 +1,9 @@
 /** Turns the text of `--error` into a filter. */
 
 /**
- * Returns the condition for messages that have this text. A # stands for what differs between the messages of one error,
- * as `millrace incidents` prints it. Such a text has no digits, so the # of `order #17` is only itself.
+ * Returns the condition for error messages that contain this text. `millrace incidents` prints # for the numbers and ids that vary between
+ * the messages of one error, so # is a wildcard. Those patterns have no digits, so in a text with digits, such as `order #17`, # is
+ * literal.
  */
 export function messagesWith(text: string): { readonly $like: string } {
   const literal = text.replace(/[\\*?]/g, '\\$&');

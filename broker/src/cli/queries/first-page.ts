@@ -1,4 +1,4 @@
-/** Commands print one page at most, because nobody reads more. */
+/** Helpers for the searches of CLI commands, which read only the first page of a result. */
 import { MillraceError, type SearchPage, type SearchResult } from '@millrace/client';
 
 /** Returns the first page of a search. There is always one, and it can be empty. */
@@ -6,7 +6,7 @@ export async function firstPage<T>(result: SearchResult<T>): Promise<SearchPage<
   return (await result.pages().next()).value as SearchPage<T>;
 }
 
-/** Returns the items of an answer that only Millrace gives. Other gateways do not know the query, and there are none. */
+/** Returns the items of a query that only Millrace supports. Other gateways answer NOT_FOUND, which gives an empty list. */
 export async function ownItems<T>(answer: Promise<{ readonly items: readonly T[] }>): Promise<readonly T[]> {
   try {
     return (await answer).items;

@@ -47,7 +47,7 @@ async function filterOf({ client, options }: Pick<CommandCall, 'client' | 'optio
   return {
     ...ofOwnTenant(client),
     ...byState,
-    // Other gateways refuse this filter.
+    // A moved instance also counts as terminated, so exclude those. Only a gateway that knows fleets accepts this filter.
     ...(state === 'cancelled' && (await localFleet(client)) !== undefined && { movedToKey: { $exists: false } }),
     ...(processDefinitionId === undefined ? {} : { processDefinitionId }),
     ...(element === undefined ? {} : { ...element, elementInstanceState: 'ACTIVE' }),
@@ -108,15 +108,15 @@ export function nameOf({ businessId, processInstanceKey }: ProcessInstance): str
   return businessId ?? processInstanceKey;
 }
 
-/** The same as an argument of a suggested command. It is the key if the business id would not survive being copied. */
+/** The name of an instance as an argument of a suggested command. It is the key if the business id would not survive being copied. */
 export function argumentFor(instance: ProcessInstance): string {
   const name = nameOf(instance);
   return name.startsWith('-') || printable(name) !== name ? instance.processInstanceKey : shellWord(name);
 }
 
 /**
- * Returns the key that a command which changes an instance is given, or that of the running instance with this business
- * id. Rejects if there are several: the command would change one that was not meant.
+ * Resolves the argument of a command that changes an instance: a key, or the business id of a running root instance. Rejects if several
+ * have that business id, because the command might change the wrong one.
  */
 export async function keyOfInstance(client: CommandCall['client'], name: string): Promise<string> {
   if (/^\d{16,}$/.test(name)) return keyOf(name);
@@ -139,8 +139,8 @@ export async function keyOfInstance(client: CommandCall['client'], name: string)
 }
 
 /**
- * Finds an instance by its key or business id. Of several with the same id, it is the newest that nobody called: called
- * instances have the id of their caller. It warns if another one of the newest is running.
+ * Finds an instance by its key or business id. Called instances inherit the business id, so the newest root instance is preferred. It warns
+ * if other recent root instances with that id are still running.
  */
 export async function findInstance(client: CommandCall['client'], name: string | undefined): Promise<ProcessInstance> {
   if (name === undefined) throw new UsageError('missing: the key or business id of an instance');

@@ -29,7 +29,7 @@ export interface JobReports {
 
 const NONE: JobReports = { progress: [], logs: [], hasEarlierLogs: false };
 
-/** If they cannot be read, the rest of the instance is shown all the same, and without a wait. */
+/** Does not retry or fail if the reports cannot be read, so that the rest of the instance is shown at once. */
 export async function jobReportsOf(client: Client, instance: ProcessInstance, isAll: boolean): Promise<JobReports> {
   try {
     return await readReports(client.with({ retry: false }), instance, isAll);
@@ -67,7 +67,7 @@ export function printJobReports(jobs: readonly JobState[], failures: readonly Jo
   if (shown.length > 0 || reports.problem !== undefined) print('');
 }
 
-/** A job that no worker has, has the number of its next attempt. */
+/** While no worker holds a job, `attempt` is the number of its next attempt, so the text counts the earlier ones. */
 function attemptText({ state, deadline }: JobState, attempt: number): string {
   const isNext = attempt > 1 && state !== 'COMPLETED' && (deadline === null || state === 'ERROR_THROWN');
   return isNext ? `after ${count(attempt - 1, 'attempt')}` : `attempt ${attempt}`;

@@ -50,7 +50,7 @@ function newKeyIn(json: string, job: string): string | undefined {
 function stepOf({ recordType, intent, json }: LogRecord, job: string, rejectionReason: string): string | undefined {
   if (intent === 'MOVED') return `moved with its instance. From here on: millrace trace-job ${newKeyIn(json, job)}`;
   const step = STEPS[`${recordType} ${intent}`];
-  // The JSON of a record is Zeebe's, and has only the text.
+  // Exported records have Zeebe's JSON format, without our typed rejection reason, so the reason is recognized by its text.
   const isPassedOn = step !== undefined && reasonOfText(rejectionReason)?.name === 'MAY_HAVE_MOVED';
   return isPassedOn ? 'the job is no longer here: the report counts only if it has moved and is still open' : step;
 }

@@ -1,4 +1,4 @@
-/** What keeps the jobs of a type from its workers: the pause after a restore, a suspension of the type, or a limit. */
+/** Explains in CLI output why a job does not reach a worker: the pause after a restore, a suspension of its type, or a limit. */
 import { type Client, type JobLimitUse, type JobState, MillraceError } from '@millrace/client';
 import { partitionNumber, partitionOfKey } from '../../core/protocol/key.ts';
 import { areSimilarTypes } from '../../shell/gateway/service/workers/similar-types.ts';
@@ -28,7 +28,7 @@ export function boundsText({ concurrency, rate, by }: Partial<Pick<JobLimitUse, 
 /** Says why a job that no worker has is waiting. */
 export type QueueReason = (job: Pick<JobState, 'jobKey' | 'type' | 'tenantId'>) => string;
 
-/** It asks the gateway only if one of the jobs is in the queue of its type. */
+/** Returns a {@link QueueReason}. It calls the gateway only if one of the jobs is waiting for a worker. */
 export async function queueReasons(client: Client, jobs: readonly JobState[]): Promise<QueueReason> {
   const [suspended, limited, cluster] = jobs.some(({ state, deadline }) => state !== 'FAILED' && deadline === null)
     ? await Promise.all([

@@ -1,4 +1,7 @@
-/** The part of `millrace show` about the journals of an instance's jobs. */
+/**
+ * The part of `millrace show` about journals. A job's journal records its durable steps, sleeps, waits and calls, one entry each. A job is
+ * parked while it waits for an open entry, and no worker holds it.
+ */
 
 import type { Client, JobState, JournalEntryState, ProcessInstance } from '@millrace/client';
 import { hasForm } from '../../core/protocol/entry-values.ts';
@@ -54,7 +57,7 @@ function awaitedText(entry: JournalEntryState): string {
 
 /** Prints a table for each job that has a journal. */
 export function printJournals(jobs: readonly JobState[], all: readonly JournalEntryState[], isAll: boolean): void {
-  // The mark of a journal's format is no step.
+  // The entry EDITION only records the journal's format, and is not a step.
   const entries = all.filter((entry) => !hasForm(entry, 'EDITION'));
   const shown = isAll ? entries : entries.slice(-ENTRIES_SHOWN);
   const rows = new Map(shown.map(({ jobKey }) => [jobKey, [] as string[][]]));

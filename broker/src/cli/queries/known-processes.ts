@@ -1,4 +1,4 @@
-/** Says when a process does not exist, because an empty answer does not tell a wrong name from a quiet process. */
+/** Reports a process id that does not exist, because an empty answer does not distinguish a typo from a process without instances. */
 import type { Client } from '@millrace/client';
 import { firstPage } from './first-page.ts';
 

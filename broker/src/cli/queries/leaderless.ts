@@ -22,7 +22,8 @@ export async function warnOfLeaderless(client: Client): Promise<void> {
   const ids = await leaderlessPartitions(client);
   if (ids.length === 0) return;
   const fleet = await localFleet(client);
-  // A proxy counts the partitions of all clusters in one row, so their ids say nothing. Its answers name a cluster that is down.
+  // A proxy numbers the partitions of all clusters consecutively, so use the ids in each cluster's report. A cluster that is down is
+  // reported with the query's answer.
   const places =
     fleet?.fromProxy === true
       ? fleet.clusters.flatMap(({ clusterId, report }) =>

@@ -1,4 +1,4 @@
-/** The tenant of the client. It counts for queries as for all other commands. */
+/** Restricts the CLI's queries to the client's tenant, which all other commands use too. */
 import type { Client } from '@millrace/client';
 
 /** Returns the part of a filter that leaves out other tenants. Empty: all that the caller may see. */

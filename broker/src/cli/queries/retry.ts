@@ -1,4 +1,7 @@
-/** `millrace retry`: tries failed steps again, for one instance or for all that match. */
+/**
+ * `millrace retry`: tries failed steps again, for one instance or for all that match. It resolves incidents with batch operations of the
+ * broker, and ends the backoff of failed jobs that have retries left.
+ */
 
 import { userInfo } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -32,7 +35,7 @@ import { findWaitingJobs, kindOf, offerNow } from './waiting-jobs.ts';
 
 /** New tries that a failed job gets, as on the web page. */
 const NEW_TRIES = 3;
-/** The broker does so many within two seconds. */
+/** The broker resolves this many incidents within two seconds, so no progress is shown for them. */
 const SHORT = 100;
 /** Most reasons of refusals that are printed. */
 const REASONS_MAX = 10;
@@ -46,7 +49,7 @@ const WATCH_MS = 10_000;
 const WATCH_INTERVAL_MS = 500;
 /** How long the command waits for a partition without a leader while nothing is done, ms. An election is shorter. */
 const LEADERLESS_MS_MAX = 3_000;
-/** The partition that notes how far the broker is with the incidents. */
+/** The partition that stores the progress of batch operations. They stall while it has no leader. */
 const DEPLOYMENT_PARTITION = 1;
 
 /** What became of the retried steps. */
@@ -59,7 +62,7 @@ interface Outcome {
   readonly refused: number;
   /** Not retried yet, because partitions have no leader. The broker goes on with them later. */
   readonly postponed: number;
-  /** Jobs without an incident that need not wait for their next try any more. */
+  /** Failed jobs without an incident whose backoff was ended. */
   readonly offered: number;
   /** Why they were refused, or what those that are not done wait for. */
   readonly reasons: readonly string[];
@@ -86,7 +89,7 @@ async function retry(call: CommandCall): Promise<boolean> {
     (json ? printError : print)('Nothing was changed. Add --yes to retry them.');
     return false;
   }
-  // The broker that was asked may end, while another one goes on with the work.
+  // Connect to all gateways, because the broker that was asked may stop while another one continues the operation.
   const addresses = [...client.addresses, ...(await gatewaysOf(client))].join(',');
   const retryBy = async (cluster: Client): Promise<Outcome> => {
     const offered = await offerNow(cluster, jobs, rate);
@@ -103,7 +106,10 @@ async function retry(call: CommandCall): Promise<boolean> {
   return outcome.failedAgain === 0 && outcome.refused === 0 && outcome.postponed === 0;
 }
 
-/** The gateways of all brokers, as this machine probably reaches them: each listens on some host, and tells others another one. */
+/**
+ * Guesses the gateway addresses of all brokers: the host of a broker's internal address with the port of its gateway. The host that a
+ * gateway listens on need not be reachable from here.
+ */
 async function gatewaysOf(client: Client): Promise<readonly string[]> {
   // Each broker behind a proxy reaches only its own cluster.
   if (await isProxy(client)) return [];
@@ -121,7 +127,7 @@ interface Started {
 
 type Progress = (done: number) => void;
 
-/** A request has room for a limited number of keys. The operations run side by side, and share the rate. */
+/** Starts several batch operations, because a request holds a limited number of keys. They run side by side, and share the rate. */
 async function startOperations(client: Client, all: readonly Incident[], rate: number | undefined): Promise<readonly Started[]> {
   const started: Started[] = [];
   for (let first = 0; first < all.length; first += BATCH_ITEMS_MAX) {
@@ -129,7 +135,7 @@ async function startOperations(client: Client, all: readonly Incident[], rate: n
     const share = rate === undefined ? {} : { rate: Math.max(1, Math.floor((rate * incidents.length) / all.length)) };
     const { batchOperationKey } = await startBatch(client, {
       type: 'RESOLVE_INCIDENT',
-      // Others may have got an incident since the preview. They are not meant.
+      // Explicit keys, so that incidents raised since the preview are not included.
       incidentKeys: incidents.map(({ incidentKey }) => incidentKey),
       plan: { retries: NEW_TRIES, ...share },
       actor: userInfo().username,
@@ -187,7 +193,7 @@ async function chosenFilter({ client, positional, options }: CommandCall): Promi
   return { state: 'ACTIVE', ...ofOwnTenant(client), ...condition, ...instance };
 }
 
-/** Selects an instance and those that it called, unless another one has called it. */
+/** The filter for an instance. For a root instance, it includes all instances that it has called. */
 function withCalled({ processInstanceKey, parentProcessInstanceKey }: ProcessInstance): FieldFilter<Incident> {
   return parentProcessInstanceKey === null ? { rootProcessInstanceKey: processInstanceKey } : { processInstanceKey };
 }
@@ -250,7 +256,7 @@ async function obstacleTo(client: Client, incidents: readonly Incident[]): Promi
   return `${haveNoLeader(leaderless)}. The broker continues by itself when the leaders are back: see millrace status`;
 }
 
-/** Waits until the broker has done it, was told to pause, or cannot go on. In that case, it returns the reason. */
+/** Waits until the batch operation has ended or is paused. If it stalls because a leader or a cluster is missing, returns the reason. */
 async function waitForBroker(client: Client, { batchOperationKey, incidents }: Started, progress: Progress): Promise<string | undefined> {
   let last = { done: 0, atMs: Date.now() };
   for (;;) {

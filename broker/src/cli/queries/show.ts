@@ -19,7 +19,10 @@ import { findWaiting, NAMELESS_WORKER, openUserTask, stateWord, type Waiting } f
 const VARIABLES_SHOWN = 5;
 /** Most elements and variables that are read. */
 const ITEMS_MAX = 10_000;
-/** Each place of a moved instance is shown by itself. */
+/**
+ * An instance that moves to another partition or cluster gets a new key, and queries normally follow it there. This header turns that off,
+ * so that the history under each key is shown separately.
+ */
 const AS_WRITTEN = { headers: { 'millrace-follow-moves': 'false' } };
 
 async function printInstance({ client: following, positional, options, json }: CommandCall): Promise<boolean> {
@@ -63,7 +66,9 @@ async function printInstance({ client: following, positional, options, json }: C
   return true;
 }
 
-/** A former key shows the history before the move, as long as the source has it. */
+/**
+ * Finds the instance. If the name is a key from before a move, returns the instance as it was before the move, while that history exists.
+ */
 async function namedInstance(client: Client, name: string | undefined): Promise<ProcessInstance> {
   const present = await findInstance(client, name);
   if (!present.movedFromKey || name === undefined || name === present.processInstanceKey || name === present.businessId) return present;
@@ -78,7 +83,7 @@ async function formerInstance(client: Client, key: string): Promise<ProcessInsta
 }
 
 async function originOf(client: Client, key: string): Promise<string> {
-  // The instance can be shown while its source is down.
+  // A failure is ignored, so that the instance can be shown while the cluster that it came from is down.
   const isKnown = (await formerInstance(client, key).catch(() => undefined)) !== undefined;
   return `It has moved here from ${placeOf(key)}. ${isKnown ? `Before that: millrace show ${key}` : `Its history as ${key} is not available.`}`;
 }
@@ -155,13 +160,13 @@ interface Details {
   readonly failures: readonly JobFailures[];
   /** When the instance has moved away. */
   readonly movedAt: string | null | undefined;
-  /** See {@link takenPaths}. */
+  /** The names of the sequence flows that were taken, by the id of their source element. */
   readonly paths: ReadonlyMap<string, readonly string[]>;
 }
 
 const ENDS: Readonly<Record<ElementInstance['state'], string>> = { ACTIVE: 'still here', COMPLETED: '', TERMINATED: 'cancelled' };
 
-/** What the time of an element does not say: whether it is over, its workers, and the way behind it. */
+/** The last column of an element's row: whether it is active, cancelled or moved, its workers, and the flows taken from it. */
 function remark({ state, elementId, elementInstanceKey, endDate }: ElementInstance, { jobs, failures, paths, movedAt }: Details): string {
   const isHere = (item: { readonly elementInstanceKey: string }): boolean => item.elementInstanceKey === elementInstanceKey;
   const worker = jobs.find(isHere)?.worker ?? '';
@@ -185,7 +190,7 @@ function printHistory(elements: readonly ElementInstance[], details: Details): v
   printTable(['ELEMENT', 'STARTED', 'TOOK', ''], rows, { right: ['TOOK'], isCompact: true });
 }
 
-/** The errors that stopped the instance for a time. */
+/** Prints the incidents that have been resolved. */
 function printRepaired(incidents: readonly Incident[], elements: readonly ElementInstance[]): void {
   const names = new Map(elements.map(({ elementInstanceKey, elementName }) => [elementInstanceKey, elementName]));
   const rows = incidents

@@ -1,4 +1,4 @@
-/** Names the ways that an instance took, as they stand in its diagram: "yes" behind the gateway "In stock?". */
+/** Finds the labels of the sequence flows that an instance took, such as "yes" after the gateway "In stock?", for `millrace show`. */
 import type { Client, ProcessInstance } from '@millrace/client';
 import { attribute, type XmlElement } from '../../core/model/xml/xml-element.ts';
 import { readXml } from '../../core/model/xml/xml-reader.ts';

@@ -1,4 +1,7 @@
-/** Tells when a published message reached nobody. The gateway answers the same either way. */
+/**
+ * Warns the user of `millrace publish` when a message reached nobody. The gateway's answer does not show that, so this searches the
+ * history.
+ */
 import { type Client, type MessageSubscription, MillraceError, type PositionToken, type SearchPage } from '@millrace/client';
 import { firstPage } from './first-page.ts';
 import { ofOwnTenant } from './own-tenant.ts';
@@ -28,7 +31,7 @@ export async function undeliveredRemark(client: Client, message: SentMessage): P
   };
   try {
     const [waited, starting, open] = await Promise.all([
-      // In any state, because the one that got the message is closed.
+      // Subscriptions in any state, because one that has received the message is closed by now.
       find({ messageName, correlationKey }),
       find({ messageName, processInstanceKey: { $exists: false }, ...OPEN_SUBSCRIPTION }),
       find(OPEN_SUBSCRIPTION),

@@ -8,13 +8,13 @@ const PAGE_SIZE = 1_000;
 /** Most jobs that are changed at the same time. */
 const CHANGES_MAX = 100;
 
-/** Returns at most `max` jobs at the places that a filter of incidents names. */
+/** Returns at most `max` jobs in backoff, at the instances and elements that a filter for incidents selects. */
 export async function findWaitingJobs(client: Client, filter: FieldFilter<Incident>, max: number): Promise<readonly JobState[]> {
   const { errorType, errorHashCode, ...place } = filter as FieldFilter<Incident> & { readonly errorHashCode?: number };
-  // Types and hashes belong to incidents, and such a job has none.
+  // Only incidents have an error type and an error hash, so a filter with those matches no job.
   if (errorType !== undefined || errorHashCode !== undefined || max === 0) return [];
   const found: JobState[] = [];
-  // With a deadline, a worker has it again.
+  // A job with a deadline has been activated again, so it is not waiting.
   const isOpen = { endTime: { $exists: false }, deadline: { $exists: false } };
   const waiting = { ...place, state: 'FAILED', retries: { $gt: 0 }, ...isOpen } as FieldFilter<JobState>;
   for await (const job of client.jobs.search({ filter: waiting, pageSize: Math.min(max, PAGE_SIZE) })) {
@@ -25,7 +25,10 @@ export async function findWaitingJobs(client: Client, filter: FieldFilter<Incide
   return found.length > 0 || named === undefined ? found : await findDelayedJob(client, named);
 }
 
-/** A delay is meant, so it ends only for an instance that is named. The history has it as a timer with the key of the job. */
+/**
+ * Finds the delayed job of an instance. A delay is intentional, so it is ended only if the user names the instance. The history stores the
+ * delay as a timer with the key of the job.
+ */
 async function findDelayedJob(client: Client, processInstanceKey: unknown): Promise<readonly JobState[]> {
   const filter = { processInstanceKey, elementId: JOB_TASK_ID };
   const [timer] = await ownItems(firstPage(client.timers.search({ filter: filter as FieldFilter<Timer>, pageSize: 1 })));

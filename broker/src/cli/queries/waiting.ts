@@ -51,7 +51,7 @@ export interface Waiting {
   readonly messages: readonly MessageSubscription[];
   /** The times at which it would go on. */
   readonly timers: readonly Timer[];
-  /** Of a parked job: the open entries of its journal. */
+  /** If the job is parked (its handler waits durably): the sleeps, waits and calls in its journal that are still open. */
   readonly awaited: readonly JournalEntryState[];
 }
 
@@ -131,7 +131,10 @@ function elementKeysOf(items: readonly (Incident | JobState)[]): ReadonlySet<str
   return new Set(items.map(({ elementInstanceKey }) => elementInstanceKey));
 }
 
-/** The active element that says most about an instance. `holders` are the keys of the elements that have such a thing themselves. */
+/**
+ * Picks the active element that says most about an instance. `holders` has the keys of the elements with an incident, a failed job or any
+ * job.
+ */
 function placeOf(
   elements: readonly ElementInstance[],
   holders: Readonly<Record<'incident' | 'failedJob' | 'job', ReadonlySet<string>>>,
@@ -177,7 +180,7 @@ function reason(
   const times = timers.map(({ dueDate }) => clockTime(dueDate));
   if (element.type === 'EVENT_BASED_GATEWAY')
     return `waits for one of several events, such as ${[...names, ...times].join(', ') || 'a signal'}`;
-  // A time beside a message is that of a boundary event.
+  // If there are both a message and a timer, the timer belongs to a boundary event, so only the message is named.
   if (names.length > 0) return `waits for ${names.join(', ')}`;
   return times[0] === undefined ? 'waits for an event, such as a signal' : `waits until ${times[0]}`;
 }

@@ -43,10 +43,10 @@ async function printTasks({ client, options, json }: CommandCall): Promise<boole
   return true;
 }
 
-/** A worker is shown with the time since its last job from so many milliseconds on. It may have ended. */
+/** If a worker's last job is at least this old, in milliseconds, its age is shown, because the worker may have stopped. */
 const LONG_AGO_MS = 60_000;
 
-/** The workers that had the latest jobs of a type. Jobs that nobody has had are left out: there can be any number. */
+/** The workers that had the latest jobs of a type. Jobs that were never activated are filtered out, as a backlog could fill the page. */
 async function workersOf(client: Client, type: string): Promise<readonly string[]> {
   const latest = async (filter: object): Promise<readonly JobState[]> => {
     const sort = [{ field: 'lastUpdateTime', order: 'DESC' }] as const;
@@ -63,7 +63,7 @@ async function workersOf(client: Client, type: string): Promise<readonly string[
   return [...last].map(([worker, agoMs]) => (agoMs >= LONG_AGO_MS ? `${worker} (${span(agoMs)} ago)` : worker));
 }
 
-/** The numbers of a job type behind those that wait. A rare one is shown only if a type has it. */
+/** The columns of counts that follow WAITING and OLDEST. A `rare` column is shown only if some job type has a count in it. */
 const COLUMNS = [
   ['RUNNING'],
   ['DELAYED', 'rare'],
@@ -76,7 +76,7 @@ const COLUMNS = [
 
 const NO_JOBS = { waiting: 0, failed: 0, retrying: 0, oldestCreationTime: null };
 
-/** The client has no type for this statistic. Empty for a broker without runs. */
+/** Counts of enqueued jobs (runs) by type. The client has no type for this statistic. Empty if the broker does not support it. */
 async function runTypesOf(client: Client, type: string | undefined): Promise<readonly RunsOfType[]> {
   const ask = client.statistics.bind(client) as (name: string, about: object) => Promise<StatisticsAnswer<RunsOfType>>;
   try {

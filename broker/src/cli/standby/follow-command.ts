@@ -1,4 +1,7 @@
-/** `millrace restore --follow`: runs a standby, after its promotion the broker, and a standby again when that is replaced. */
+/**
+ * `millrace restore --follow`: runs a standby, which keeps a copy of a cluster current from its backup archive. When the standby is
+ * promoted, the same process runs as the broker. If that broker is replaced in turn, the process becomes a standby again.
+ */
 import { StartError, startBroker } from '../../app/broker.ts';
 import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../../app/config/config.ts';
 import { promotedFolder } from '../../app/restore/standby-folder.ts';
@@ -66,7 +69,7 @@ async function serve({ config, log, stopAsked }: Run): Promise<void> {
     onSuperseded = resolve;
   });
   const broker = await startBroker(config, { log, onSuperseded }).catch((error: unknown) => {
-    // It may have been replaced while it was down.
+    // If the cluster was replaced while this broker was down, the failed start has marked the folder, and the loop starts a standby.
     if (!(error instanceof StartError) || promotedFolder(config.dataDir) !== undefined) throw error;
   });
   if (broker === undefined) return;

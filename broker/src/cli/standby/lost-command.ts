@@ -1,4 +1,8 @@
-/** `millrace log lost`: prints what a replaced cluster has done after the cut at which its standby took over. */
+/**
+ * `millrace log lost`: after the forced promotion of a standby, prints the work that the replaced cluster did but the standby never got. It
+ * reads that cluster's data folder from the cut on: the last log position of each partition that the standby took over. A timeline is one
+ * unbroken history of the cluster; the archive (the continuous backup) records the cut at which each was replaced.
+ */
 import { type FolderFacts, readFolderFacts } from '../../app/data-folder.ts';
 import { isDataFolder, processFolders } from '../../app/restore/folder-source.ts';
 import { formerFolders } from '../../app/restore/standby-folder.ts';
@@ -71,12 +75,15 @@ async function printTimeline({ path, identity }: FolderFacts, cuts: readonly num
   return problems.length === 0;
 }
 
-/** Visits the events behind the cut, and then the commands without events: a leader answers before it writes those. */
+/**
+ * Visits the events after the cut, and then the commands that have no events yet. Those are lost too, because a leader answers a command
+ * before it writes the events. Returns a problem if the log is damaged or lacks some of the lost records.
+ */
 async function visitLost(log: PartitionLog, cut: number, visit: (record: AnyRecord) => void): Promise<string | undefined> {
   const open: AnyRecord[] = [];
   let beginsAtCut = false;
   const { refusal, segments } = await readRecords(log, cut + 1, (record) => {
-    // A standby that has lost to a rival loses its whole timeline, whose positions begin far behind the cut.
+    // If two standbys were promoted, the loser's entire timeline is lost. Its log begins far after the cut, which is no gap.
     beginsAtCut ||= record.valueType === 'TIMELINE' && record.intent === 'RESTORED' && record.value.cutPosition === cut;
     if (record.recordType === 'COMMAND') return void (record.position > cut && open.push(record));
     while (open[0] !== undefined && open[0].position <= record.sourcePosition) open.shift();

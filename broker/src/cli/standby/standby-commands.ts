@@ -1,4 +1,8 @@
-/** `millrace admin promote` and `millrace status --standby`. */
+/**
+ * `millrace admin promote` and `millrace status --standby`. A standby keeps a copy of a cluster current from its backup archive, and a
+ * promotion makes it the cluster, on a new timeline. A planned promotion lets the cluster hand over and loses nothing. A forced one loses
+ * what the archive lacks.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { decidePromotion, getPromotion } from '../../shell/downstream/archive/format/promotions.ts';
 import { listTimelines, readOwner } from '../../shell/downstream/archive/format/timelines.ts';
@@ -12,7 +16,7 @@ import { callManagement, managementUrl } from '../management-call.ts';
 import { print, printError, printTable } from '../output.ts';
 import { LOST_TIMES } from '../restore-resume.ts';
 
-/** Longest waits for a status, for a promotion and for the start of the broker, and the time between two looks. In milliseconds. */
+/** Longest waits for a status, for a promotion and for the start of the broker, and the time between two polls. In milliseconds. */
 const STATUS_MS_MAX = 15_000;
 const PROMOTION_MS_MAX = 290_000;
 const START_MS_MAX = 120_000;
@@ -38,7 +42,7 @@ export interface PromoteOptions {
   readonly ignoreMoves?: boolean;
   readonly ignoreClone?: boolean;
   readonly yes?: boolean;
-  /** The archive. */
+  /** With `--cancel`: the archive in which a planned promotion is called off. */
   readonly cancel?: string;
   readonly json?: boolean;
 }
@@ -122,7 +126,7 @@ async function ask<T>(method: 'GET' | 'POST', path: string, address: string, mem
   throw new Error(`${url.host} is not a standby, or has been promoted already: ${REMEDY}`);
 }
 
-/** The broker opens the management port that the standby had. */
+/** Waits until the promoted standby runs as a broker, which opens the same management port. */
 async function brokerStarted(address: string): Promise<void> {
   const url = managementUrl('/health/startup', address, '--standby');
   const hasStarted = async (): Promise<boolean> => {
