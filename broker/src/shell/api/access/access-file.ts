@@ -22,7 +22,10 @@ export interface TokenSettings {
   readonly keys?: string | undefined;
   /** Claims with the name of the caller. The first one that a token has counts. */
   readonly name: readonly string[];
-  /** Claims with the name of a program, for tokens without {@link name}. Undefined: the usual ones, if the token is not a person's. */
+  /**
+   * Claims with the name of a program, for tokens without {@link name}. Undefined: `client_id` and the like, unless the token is a
+   * person's.
+   */
   readonly clientId?: readonly string[] | undefined;
   /** Claims with the groups of the caller. All of them count. */
   readonly groups: readonly string[];
@@ -54,9 +57,12 @@ export interface AccessSettings {
   readonly signIn?: SignInSettings | undefined;
   /** Whether a scrape without credentials gets the metrics of processes. Undefined: it does not. */
   readonly publicMetrics?: boolean | undefined;
-  /** The rules without the permission `tasks`. */
+  /** The rules, with the permission `tasks` taken out of them. */
   readonly rules: readonly AccessRule[];
-  /** The rules with it. They stand apart, because they must not give what every other rule gives, such as the list of brokers. */
+  /**
+   * The rules for the permission `tasks`, which lets people work on their own user tasks. They are kept apart, because they must not grant
+   * what every other rule implies, such as reading the list of brokers.
+   */
   readonly taskRules?: readonly AccessRule[] | undefined;
   /** Commands a second for callers and tenants. Undefined: any number. */
   readonly rates?: readonly RateRule[] | undefined;
@@ -64,7 +70,7 @@ export interface AccessSettings {
 
 /** Permissions that a rule cannot limit to processes: jobs and files of all processes come together. */
 const OF_ALL_PROCESSES: ReadonlySet<Permission> = new Set(['work', 'deploy', 'administer', 'forward']);
-/** The same for tenants. */
+/** Permissions that a rule cannot limit to tenants. */
 const OF_ALL_TENANTS: ReadonlySet<Permission> = new Set(['administer', 'forward']);
 
 /** Shortest secret for cookies, characters. */
@@ -253,11 +259,14 @@ function splitRules(all: readonly AccessRule[]): Pick<AccessSettings, 'rules' | 
   return { rules: having(false), taskRules: taskRules.length === 0 ? undefined : taskRules };
 }
 
-/** `job.TYPE` may have the type as it is written, or escaped as in its process id. Several ids in one item stay, and are refused. */
+/**
+ * The process ids that an item of a rule's `processes` means. Enqueued jobs have the process id `job.TYPE`, with special characters
+ * escaped, and an item may give the type escaped or not. An item with several ids is returned unchanged, and the caller refuses it.
+ */
 function processIdsOf(given: string): readonly string[] {
   const type = /^job\.(.*)$/s.exec(given)?.[1] ?? '';
   if (!/[^\w.-]/.test(type) || /,|\sjob\./.test(type) || jobTypeProblem(type) !== undefined) return [given];
-  // A model can have such an id, too.
+  // A BPMN process can have the unescaped id too, unless it contains white space.
   return /\s/.test(type) ? [jobProcessId(type)] : [given, jobProcessId(type)];
 }
 

@@ -42,7 +42,7 @@ export class Access {
   /** Checks that run, by the hash of the credentials. Calls with the same credentials share one. */
   readonly #checks = { basic: new Map<string, Promise<Caller | Refusal>>(), bearer: new Map<string, Promise<Caller | Refusal>>() };
   readonly #watched = new Set<{ readonly caller: Caller; readonly end: (refusal: Refusal) => void }>();
-  /** For each caller with a token or a session that was identified here: when their streams end, ms since 1970. */
+  /** When the streams of a caller with a token or a session must end, so that the caller is checked again. In ms since 1970. */
   readonly #streamEnds = new WeakMap<Caller, number>();
   #settings: AccessSettings;
   #keys: IssuerKeys | undefined;
@@ -94,7 +94,7 @@ export class Access {
     };
   }
 
-  /** Returns the caller, at once if they are remembered. A header is stronger than a certificate. */
+  /** Returns the caller, synchronously if the credentials are cached. An `authorization` header takes precedence over a certificate. */
   identify({ authorization, certificateName }: Credentials): Caller | Refusal | Promise<Caller | Refusal> {
     if (authorization === undefined || authorization === '') {
       if (certificateName !== undefined) return this.#ofCertificate(certificateName);
@@ -108,7 +108,7 @@ export class Access {
     if (known !== undefined && known.untilMs > this.#clock.nowMs()) return known.caller;
     const [given = '', value = ''] = authorization.trim().split(/\s+/);
     const scheme = given.toLowerCase();
-    // Without a scheme, the first word is the secret itself.
+    // The message does not quote the first word: without a scheme, that word is the secret itself.
     if (scheme !== 'basic' && scheme !== 'bearer')
       return refuse(status.UNAUTHENTICATED, "the header 'authorization' must begin with 'Basic ' or 'Bearer '");
     const checks = this.#checks[scheme];
@@ -181,7 +181,7 @@ function listedGroupsOf(name: string, { groups = {} }: AccessSettings): readonly
   return Object.keys(groups).filter((group) => groups[group]?.includes(name));
 }
 
-/** A text that differs when the settings give a caller something else. */
+/** A fingerprint of what the settings grant a caller, by which a reload finds the callers that it affects. */
 function rightsOf({ name, groups, proof }: Caller, settings: AccessSettings): string {
   const { rules, users, tokens } = settings;
   const own = rulesOf(name, groups, rules).map(({ may, processes, tenants }) => [may, processes, tenants]);

@@ -31,7 +31,7 @@ export async function verifyToken(
     return isProblem(identity) ? notValid(identity.problem) : { ...identity, expiresMs: (claims.exp ?? 0) * 1000 };
   } catch (error) {
     if (!(error instanceof IssuerUnavailable)) return notValid(causeOf(error, settings));
-    // Clients throw a token away that is not valid, and this one may be.
+    // Not UNAUTHENTICATED: clients would discard the token, which may well be valid.
     return refuse(status.UNAVAILABLE, `tokens cannot be checked, because the issuer ${issuer} does not give its keys: ${error.message}`);
   }
 }
@@ -61,7 +61,7 @@ function causeOf(error: unknown, { issuer, audience }: TokenSettings): string {
   if (error instanceof errors.JWSInvalid)
     return 'it is not a signed JWT. Some issuers give an opaque token unless the client asks for an audience';
   if (!(error instanceof errors.JWTClaimValidationFailed)) return reasonOf(error);
-  // The signature is right at this point, so these claims are the issuer's.
+  // The signature has been verified at this point, so the claims come from the issuer and may be quoted.
   const { aud, iss } = error.payload;
   if (error.claim === 'iss')
     return `its "iss" claim is '${iss ?? ''}', and 'issuer' of --access is '${issuer}': they must be the same text`;

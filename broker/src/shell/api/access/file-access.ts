@@ -10,7 +10,9 @@ import { type AccessSettings, readAccessFile } from './access-file.ts';
 export class FileAccess extends Access {
   readonly #files: ReloadedFiles<AccessSettings>;
 
-  /** Throws an Error that names the place and the remedy if the file cannot be used. `hasTlsProxy`: see `--tls-proxy`. */
+  /**
+   * Throws an Error that names the place and the remedy if the file cannot be used. `hasTlsProxy`: a reverse proxy in front terminates TLS.
+   */
   constructor(path: string, timers: Timers, log: Logger, hasTlsProxy: boolean) {
     const load = (): AccessSettings => {
       const settings = readAccessFile(path);
@@ -20,7 +22,7 @@ export class FileAccess extends Access {
       );
     };
     const first = load();
-    // A controlled clock would change when tokens expire.
+    // Always the system clock: a clock that tests move would change when tokens expire.
     super(first, systemClock, log, timers);
     const files = [path, ...(first.signIn?.secretFiles ?? [])];
     this.#files = new ReloadedFiles({ subject: 'the access file', files, load, timers, log });

@@ -11,7 +11,7 @@ import type { TokenSettings } from './access-file.ts';
 const REFRESH_MS = 5 * 60_000;
 /** Keys are used for so long after the first fetch that failed, ms. The issuer may have withdrawn one meanwhile. */
 const OUTAGE_MS_MAX = 24 * 60 * 60_000;
-/** Shortest time between two fetches that tokens cause, ms. Anybody can send a token with an unknown key. */
+/** Shortest time between two fetches that tokens cause, ms. Without it, anybody could flood the issuer by sending unknown key ids. */
 const COOLDOWN_MS = 2_000;
 /** Longest wait for one answer of the issuer, ms. */
 export const ISSUER_MS_MAX = 5_000;
@@ -71,7 +71,7 @@ export class IssuerKeys {
   #ask(): Promise<void> | undefined {
     const nowMs = this.#clock.monotonicMs();
     if (this.#fetching !== undefined || nowMs - this.#askedMs < COOLDOWN_MS) return this.#fetching;
-    // The fetch of the first keys does not count: a rotation may follow at once.
+    // The first fetch starts no cooldown, because the issuer may rotate its keys right after it.
     if (this.#keys !== undefined || this.#outage !== undefined) this.#askedMs = nowMs;
     return this.refresh();
   }

@@ -23,7 +23,7 @@ export interface Grant extends Identity {
 
 interface Refreshed {
   readonly grant: Grant;
-  /** False: the issuer fell silent after it had replaced the refresh token, so only that is new. */
+  /** False: the issuer rotated the refresh token and then stopped answering, so only that token is new in `grant`. */
   readonly isConfirmed: boolean;
 }
 
@@ -92,11 +92,11 @@ export class OpenIdProvider {
     });
   }
 
-  /** Makes a grant worthless, and returns where the browser ends its session with the issuer, if that has such a place. */
+  /** Revokes the refresh token. Returns the URL at which the browser signs out of the issuer, if the issuer has one. */
   end({ refreshToken, idToken }: Partial<Grant>, afterwards: string): Promise<string | undefined> {
     return this.#ask(async (configuration) => {
       const { revocation_endpoint: revocation, end_session_endpoint: endSession } = configuration.serverMetadata();
-      // The session ends in this browser all the same.
+      // A failed revocation is ignored, because the session ends in this browser all the same.
       if (refreshToken !== undefined && revocation !== undefined)
         await openid.tokenRevocation(configuration, refreshToken, { token_type_hint: 'refresh_token' }).catch(() => undefined);
       if (endSession === undefined) return undefined;

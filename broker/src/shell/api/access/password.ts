@@ -13,7 +13,7 @@ export async function hashPassword(password: string): Promise<string> {
   return `scrypt:${salt.toString('base64')}:${(await derive(password, salt, HASH_BYTES)).toString('base64')}`;
 }
 
-/** Whether a text can be a hash. With a part of one, nobody could log in. */
+/** Whether a string is a complete hash. A truncated one would match no password. */
 export function isHash(text: string): boolean {
   const [kind, salt = '', hash = '', ...more] = text.split(':');
   const bytesOf = (part: string): number => Buffer.from(part, 'base64').length;
@@ -27,5 +27,5 @@ export async function isPassword(password: string, hash: string): Promise<boolea
   return known.length === HASH_BYTES && timingSafeEqual(known, await derive(password, Buffer.from(salt, 'base64'), HASH_BYTES));
 }
 
-/** Takes the time of a check for a name that does not exist, so that nobody can find out names. */
+/** A dummy hash for unknown user names. Checking it takes as long as a real one, so timing does not reveal which names exist. */
 export const NO_HASH = `scrypt:${randomBytes(SALT_BYTES).toString('base64')}:${randomBytes(HASH_BYTES).toString('base64')}`;

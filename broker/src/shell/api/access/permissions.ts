@@ -1,7 +1,10 @@
-/** The words of `--access`. The table in `service/operations/operations.ts` says what each permission allows. */
+/**
+ * The special values of `--access`, and the permissions that an access file can grant. `shell/gateway/service/operations/operations.ts`
+ * lists the permission that each operation needs.
+ */
 import type { Permission } from '../../gateway/service/operations/operations.ts';
 
-/** Value of `--access`: the broker does not ask who calls, whoever can reach it. */
+/** The value of `--access` that turns authentication off: whoever can reach the broker may do everything. */
 export const EVERYBODY = 'everybody';
 /** The value of `--access` with which a single broker writes an access file into its data folder. */
 export const GENERATED = 'generated';

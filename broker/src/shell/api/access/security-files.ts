@@ -20,7 +20,7 @@ const WARNING_MS_MAX = 14 * DAY_MS;
 const POLL_MS = 5_000;
 
 export interface SecurityFilesParts {
-  /** Not a controlled clock: the other side checks certificates by its own. */
+  /** The system clock, never one that tests move, because peers check certificates by the real time. */
   readonly platform: Pick<Platform, 'clock' | 'timers'>;
   readonly log: Logger;
   /** The files of the ports for clients. */
@@ -49,7 +49,7 @@ export class SecurityFiles implements SecurityView {
   /** Throws when the files for clients cannot be used. */
   constructor(parts: SecurityFilesParts) {
     this.#parts = parts;
-    // The servers write to the log when they reload.
+    // No logger is passed, because the servers watch the same files and log each reload.
     this.#clients = parts.tls && reloadedTlsFiles(parts.tls, { timers: parts.platform.timers });
     if (this.certificates().length > 0) this.#poll();
   }
@@ -70,7 +70,7 @@ export class SecurityFiles implements SecurityView {
     return Object.entries(all).flatMap(([flag, files]) => (files === undefined ? [] : { flag, problem: files.problem }));
   }
 
-  /** The broker stays ready: open connections go on, and a restart would fix nothing. */
+  /** The health components. They are optional, so the broker stays ready: open connections go on, and a restart would fix nothing. */
   components(): readonly HealthComponent[] {
     const component = (name: string, reason: string | undefined): HealthComponent => ({
       name,

@@ -1,4 +1,11 @@
-/** The sessions of people who have signed in to the web page. */
+/**
+ * The sessions of people who have signed in to the web page with OpenID Connect. A session lives in an encrypted cookie, and is confirmed
+ * with the issuer every few minutes by a token refresh.
+ *
+ * An issuer may treat a second use of a refresh token as theft, so concurrent requests must agree on who refreshes. They do so on a board:
+ * a table that grants each refresh to the first who posts it, and passes the result to the others. Each process has a board of its own, and
+ * the cluster has a shared one.
+ */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AccessRule, rulesOf } from '../../gateway/service/authorization/caller.ts';
@@ -15,15 +22,15 @@ const SESSION_COOKIE = 'millrace-session';
 const SESSION_MS_MAX = 12 * 60 * 60_000;
 /** The issuer is asked this often whether a person is still signed in, ms. */
 const CONFIRM_MS = 5 * 60_000;
-/** The same while the issuer does not answer, ms. */
+/** The time until the next attempt while the issuer does not answer, ms. */
 const RETRY_MS = 60_000;
 /** A session ends when the issuer has not confirmed it for so long and does not answer, ms. */
 const UNCONFIRMED_MS_MAX = 60 * 60_000;
 /** Time for signing in at the issuer, seconds. */
 const ATTEMPT_S = 15 * 60;
-/** What the result of a refresh is encrypted for, so that it is worthless as a cookie. */
+/** The cookie name for which the result of a refresh is encrypted. No cookie has it, so the result cannot be used as one. */
 const REFRESH_RESULT = 'millrace-refresh';
-/** How often, and for how long, a request looks for the result of another one's refresh, which takes up to four calls of the issuer. */
+/** How often, and for how long, a request polls for the result of another request's refresh, which takes up to four calls to the issuer. */
 const RESULT_POLL_MS = 50;
 const RESULT_WAIT_MS_MAX = 4 * ISSUER_MS_MAX;
 /** Most ended sessions that are remembered. */
@@ -54,7 +61,7 @@ export interface SessionsOptions {
   readonly signIn: SignInSettings;
   readonly tokens: TokenSettings;
   readonly clock: Clock;
-  /** Default: this process agrees with no other. */
+  /** Posts to the cluster's shared board. Without it, this process refreshes without asking others. */
   readonly postRefresh?: PostRefresh | undefined;
   /** The rules that are in use. */
   rules(): readonly AccessRule[];
@@ -66,7 +73,7 @@ export class Sessions {
   readonly #cookies: SessionCookies;
   /** Ids of the sessions that were signed out here. Other brokers learn it from the issuer. */
   readonly #ended = new Set<string>();
-  /** Joins the requests of this process, also while the shared board cannot be reached. */
+  /** Coordinates the requests within this process, also while the shared board cannot be reached. */
   readonly #ownBoard: RefreshBoard;
 
   constructor(options: SessionsOptions) {
@@ -76,7 +83,7 @@ export class Sessions {
     this.#cookies = new SessionCookies(options.signIn, options.tokens.issuer);
   }
 
-  /** Leads to the issuer, which leads to `callback`, which leads to `next`. Rejects with a SignInError. */
+  /** Begins a sign-in: redirects to the issuer, which redirects to `callback`, and that to `next`. Rejects with a SignInError. */
   async begin(callback: string, next: string): Promise<Redirect> {
     const { location, attempt } = await this.#provider.begin(callback);
     const name = attemptCookie(attempt.state);
@@ -131,7 +138,9 @@ export class Sessions {
     return (await this.#cookies.unseal<{ session?: Session }>(REFRESH_RESULT, result, this.#nowMs()))?.session;
   }
 
-  /** One request of each process asks the shared board, and tells the others of its process. */
+  /**
+   * Runs in one request for each process: refreshes or waits, as the shared board decides, and posts the result to the process's own board.
+   */
   async #agreedResult(id: string, session: Session, refreshToken: string): Promise<string> {
     const { postRefresh = async () => undefined } = this.#options;
     const seal = (next: Session | undefined): Promise<string> => this.#cookies.seal(REFRESH_RESULT, { session: next }, session.endMs);
@@ -146,7 +155,10 @@ export class Sessions {
     return result;
   }
 
-  /** A board that is lost or new meanwhile is no reason to refresh: the refresh token is in use. Undefined: no result in time. */
+  /**
+   * Polls for another request's result. It never refreshes itself, even if the board was lost meanwhile, because the other request is using
+   * the refresh token. Undefined: no result came in time.
+   */
   async #awaitedResult(id: string, post: PostRefresh): Promise<string | undefined> {
     const { clock } = this.#options;
     const endMs = clock.monotonicMs() + RESULT_WAIT_MS_MAX;
@@ -171,7 +183,9 @@ export class Sessions {
     return this.#nowMs() - session.confirmedMs > UNCONFIRMED_MS_MAX ? undefined : session;
   }
 
-  /** What does not fit is left out, the least needed first. */
+  /**
+   * Builds the session cookie. If it is too large, drops first the groups that no rule names, then the ID token, then the refresh token.
+   */
   async #cookieOf(whole: Session): Promise<string> {
     const named = this.#options.rules().map((rule) => ({ ...rule, who: rule.who.filter((one) => one.startsWith('group:')) }));
     const fewer = { ...whole, groups: whole.groups.filter((group) => rulesOf('', [group], named).length > 0) };

@@ -1,6 +1,7 @@
 /**
- * The permission `tasks`. No operation of the table accepts it, so by itself it allows nothing. The REST API checks whose task a
- * request is about, and then runs that request with the rights of a delegate.
+ * Implements the permission `tasks`, which lets people work only on their own user tasks. No operation accepts it directly. The REST API
+ * first checks that a request is about one of the caller's tasks, and then runs it as a delegate: the same caller, with the rule widened to
+ * `read` and `operate`. A proxy sends the delegate's rules to the cluster along with the request.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type AccessRule, Caller } from '../../gateway/service/authorization/caller.ts';
@@ -8,24 +9,24 @@ import { callerOnBehalf } from '../../gateway/service/authorization/on-behalf-of
 import type { Refusal } from '../../gateway/service/requests/refusal.ts';
 import type { AccessSettings } from './access-file.ts';
 
-/** `tasks` stays in the rule, so that a cluster knows that its proxy has checked the task. */
+/** The delegate's form of a rule. `tasks` stays in it, which tells a cluster that its proxy has checked the task. */
 function widened(rule: AccessRule): AccessRule {
   return { ...rule, may: ['tasks', 'read', 'operate'] };
 }
 
-/** Returns who runs a request that was checked against `taskRules`. `others`: further rules that the request relies on. */
+/** Returns the delegate for a request that was checked against `taskRules`. `others`: further rules that the request relies on. */
 export function delegateOf(caller: Caller, taskRules: readonly AccessRule[], others: readonly AccessRule[] = []): Caller {
   return new Caller(caller.name, caller.groups, [...taskRules.map(widened), ...others], caller.proof, caller.rates);
 }
 
-/** Returns the caller that a proxy names. The rules with `tasks` count only for a delegate of that proxy. */
+/** Returns the caller that a proxy names, with this cluster's rules. Rules with `tasks` apply only if the proxy has sent a delegate. */
 export function callerBehindProxy(text: string, settings: AccessSettings | undefined): Caller | Refusal {
   const { rules, taskRules = [] } = settings ?? {};
   const plain = callerOnBehalf(text, rules);
   const told = taskRules.length === 0 ? undefined : callerOnBehalf(text, undefined);
   if (rules === undefined || told === undefined || isProblem(told) || isProblem(plain)) return plain;
   const others = told.rules.filter(({ may }) => !may.includes('tasks'));
-  // The proxy has not limited what the other rules let the caller read, so this cluster must allow that, too.
+  // The proxy's filter also passes what the caller's other rules allow there, so this cluster's rules must cover those rules too.
   const isChecked = others.length < told.rules.length && others.every((other) => plain.rules.some((own) => covers(own, other)));
   return isChecked ? callerOnBehalf(text, [...rules, ...taskRules.map(widened)]) : plain;
 }

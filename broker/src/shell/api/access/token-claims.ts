@@ -14,9 +14,9 @@ export const GOOGLE = 'https://accounts.google.com';
 
 /** Where issuers put the id of a program: Keycloak, Cognito and RFC 9068; Auth0 and Entra ID 2; Entra ID 1; Okta. */
 const CLIENT_CLAIMS = ['client_id', 'azp', 'appid', 'cid'];
-/** Claims that only the token of a person has. Its client is the application that they used, whose rights are not theirs. */
+/** Claims that only a person's token has. Its client id names the application that the person used, and must not become their name. */
 const PERSON_CLAIMS = ['auth_time', 'amr', 'upn', 'uid', 'username', 'name', 'given_name', 'email'];
-/** Keycloak gives a program a user whose name begins so. */
+/** The prefix of the user names that Keycloak gives to programs. */
 const SERVICE_ACCOUNT = 'service-account-';
 /** Claims that are one text with blanks between the values (RFC 8693, section 4.2). */
 const SCOPE_CLAIMS: ReadonlySet<string> = new Set(['scope', 'scp']);
@@ -29,7 +29,8 @@ export function identityOf(claims: Claims, settings: Pick<TokenSettings, 'name' 
     const wanted = settings.name.map((path) => `'${path}'`).join(' or ');
     return { problem: `it has no claim ${wanted} with the name of the caller; its claims are ${Object.keys(claims).join(', ')}` };
   }
-  // Anybody can make an account at Google. Other issuers, such as Keycloak, also call the addresses that an administrator entered unverified.
+  // Anybody can register any address at Google, so it must be verified. Other issuers are not checked, because some, such as Keycloak, also
+  // mark addresses that an administrator has entered as unverified.
   if (claims['iss'] === GOOGLE && name === claims['email'] && String(claims['email_verified']) === 'false')
     return { problem: `Google has not verified the address ${name}: verify it in that account` };
   return { name, groups: groupsOf(claims, settings.groups) };
@@ -44,7 +45,7 @@ function isPerson(claims: Claims): boolean {
   const user = claims['preferred_username'];
   if (typeof user === 'string') return !user.startsWith(SERVICE_ACCOUNT);
   if (PERSON_CLAIMS.some((name) => claims[name] !== undefined)) return true;
-  // Programs do not ask for this scope, apart from those of Keycloak, which have `client_id`.
+  // A session id or the scope `openid` indicates a person. Keycloak's programs may have them too, and are told by the claims below.
   const hasSignedIn = claims['sid'] !== undefined || groupsOf(claims, [...SCOPE_CLAIMS]).includes('openid');
   return hasSignedIn && claims['client_id'] !== claims['sub'] && claims['clientHost'] === undefined;
 }

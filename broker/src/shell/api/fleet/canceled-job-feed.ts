@@ -14,7 +14,7 @@ import { callerOf } from '../grpc/guarded-services.ts';
 import type { ServerStreamingCall, ServiceHost } from '../wire/calls.ts';
 import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 
-/** Notices are dropped while so many jobs are unsent. Their workers learn of it when they renew the lease. */
+/** Notices are dropped while this many are unsent. The workers then learn of the cancellation when they renew the lease. */
 const UNSENT_JOBS_MAX = 100_000;
 const CLOSING = refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again');
 

@@ -1,4 +1,10 @@
-/** The service millrace.fleet.v1.Forwarding: runs the commands that a proxy sends. */
+/**
+ * The service millrace.fleet.v1.Forwarding: runs the commands that a proxy sends on one stream, in batches. A proxy gives a fleet of
+ * clusters one address, and routes each command to the cluster that owns its routing key, such as a business id.
+ *
+ * A command can carry a claim, which is what the proxy asserts about that ownership, and an era, which numbers the set of active clusters
+ * and weights that the proxy has routed by. A cluster refuses an outdated era with the reason OLD_EPOCH.
+ */
 
 import { CLAIMS } from '../../../core/protocol/claim.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -24,21 +30,25 @@ const NO_BYTES = Buffer.alloc(0);
 
 type Call = DuplexCall<ForwardRequest, ForwardResponse>;
 
-/** Returns the command that crosses under a name. */
+/** Looks up a command by the name under which proxies send it. */
 type CommandNamed = (name: string) => AnyCommandRpc | undefined;
 
 export function addForwarding(server: ServiceHost, context: ServiceContext, commandNamed: CommandNamed): void {
   server.addService({ forward: forwardMethod }, { forward: (call: Call) => new ForwardSession(call, context, commandNamed).start() });
 }
 
-/** A member of the fleet may give back a job that it could not deliver. It names the deadline, which no client of a proxy can. */
+/**
+ * Whether a member of the fleet gives back a job that it could not deliver, which needs no permission of a caller. Only such a request has
+ * the lease's deadline: a proxy's clients cannot send one.
+ */
 function isUndelivered(operation: Operation, request: { readonly deadline?: number }): boolean {
   return operation === operations.giveBackJob && request.deadline !== undefined;
 }
 
 /**
- * A proxy that knows no weights would tell its caller that the list is changing. It passes this text on, and later ones read the
- * reason. To the text of a former owner, it would add the advice to declare that cluster lost.
+ * Rewords OLD_EPOCH for an old proxy that does not know the clusters' weights, and would only report that the list is changing. Such a
+ * proxy passes this text on, while newer ones read the typed reason. Commands to a former owner (IF_HELD) are exempt, because the proxy
+ * would add the advice to declare that cluster lost.
  */
 function explained(refusal: Refusal, { era, claim }: ForwardedCommand): Refusal {
   const { reason } = refusal;
@@ -53,7 +63,7 @@ class ForwardSession {
   readonly #context: ServiceContext;
   readonly #commandNamed: CommandNamed;
   readonly #callers = new Map<string, Caller | Refusal>();
-  /** The settings by which `#callers` were made. */
+  /** The access settings from which `#callers` was filled. When they are reloaded, the cache is cleared. */
   #access: ReturnType<typeof accessAt>;
   #answers: ForwardedAnswer[] = [];
   #answerBytes = 0;
@@ -68,7 +78,7 @@ class ForwardSession {
 
   start(): void {
     const [call, { shuttingDown }] = [this.#call, this.#context];
-    // The proxy then ends its side, and the commands that are on their way are still answered.
+    // At a shutdown, an empty message carries `isClosing`. The proxy then ends its side, and commands in flight are still answered.
     const announceStop = (): void => this.#write({ answers: [] });
     shuttingDown.addEventListener('abort', announceStop, { once: true });
     call.on('cancelled', () => shuttingDown.removeEventListener('abort', announceStop));
@@ -146,7 +156,7 @@ class ForwardSession {
     const refusal = isProblem<Refusal>(result) ? result : undefined;
     const response = refusal === undefined ? (result as Buffer) : NO_BYTES;
     this.#unanswered--;
-    // The answers to one batch of the log come in one run of microtasks.
+    // The answers for one batch of the log arrive in consecutive microtasks, so one more microtask sends them as one message.
     if (this.#answers.length === 0) queueMicrotask(() => this.#flush());
     this.#answers.push({
       id,
@@ -172,7 +182,7 @@ class ForwardSession {
 
   #write(response: Pick<ForwardResponse, 'answers'> & Partial<ForwardResponse>): void {
     if (this.#call.cancelled) return;
-    // A proxy that does not read its answers gets no more commands run.
+    // Back pressure: while the proxy does not read its answers, no further commands are read.
     if (!this.#call.write({ isLeaderless: false, isClosing: this.#context.shuttingDown.aborted, ...response })) this.#call.pause();
   }
 }

@@ -1,4 +1,11 @@
-/** The service millrace.fleet.v1.JobFeed: sends jobs to a proxy, and gives back those that it has certainly not passed on. */
+/**
+ * The service millrace.fleet.v1.JobFeed: streams activated jobs from this cluster to a proxy, which passes them on to its workers.
+ *
+ * The proxy opens an offer for each selection of jobs, and grants it credits: one for each job that it can take. Jobs are numbered, and the
+ * proxy reports which it has read, which have reached a worker (confirmed) and which have not (returned). Only jobs that have certainly not
+ * reached a worker are given back to their queues; all others keep their leases. A grant can carry a numbered query, which is answered once
+ * no more jobs are waiting, so that the proxy can end a poll.
+ */
 
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -24,9 +31,9 @@ import { StreamKeepalive } from '../wire/stream-keepalive.ts';
 const OFFERS_MAX = 100_000;
 /** Most unsent bytes. Above it, no jobs are requested until half of them are sent. */
 const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
-/** A message with so many bytes of jobs gets no more. */
+/** A message is sent when its jobs reach this many bytes. */
 const MESSAGE_BYTES = 1024 * 1024;
-/** A proxy that holds jobs may be silent for so many seconds. They are counted, so a pause of this process is one. */
+/** A proxy that holds jobs may be silent for this many seconds. Timer ticks are counted, so a long pause of this process counts as one. */
 const SILENT_SECONDS_MAX = 5;
 const CLOSING = refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again');
 
@@ -35,7 +42,7 @@ export function addJobFeed(server: ServiceHost, context: ServiceContext): void {
   server.addService({ feed: feedMethod }, { feed: (call) => new FeedSession(call, context, returns).start() });
 }
 
-/** Jobs on their way back to their queues, by job type. Whoever asks whether there are jobs must wait for them. */
+/** The jobs that are being given back to their queues, by job type. A query must wait for them, or it would report that there are none. */
 class Returns {
   readonly #ofType = new Map<string, Set<Promise<void>>>();
 
@@ -83,7 +90,9 @@ class FeedSession {
   readonly #idle: StreamKeepalive;
   readonly #startedMs: number;
   readonly #onShutdown = (): void => this.#shutDown();
-  /** A paused demand finds no jobs, so its latest query is answered later. */
+  /**
+   * The latest query of each offer that came while the stream was congested. It is answered later, because a paused offer finds no jobs.
+   */
   readonly #postponed = new Map<Offer, number>();
   #next: FeedResponse | undefined;
   #nextBytes = 0;
@@ -179,7 +188,7 @@ class FeedSession {
     offer.registration.end(true);
     offer.isWithdrawn = true;
     this.#giveBackUnread(offer);
-    // A closed demand gives back what is being activated, but does not say when that is done.
+    // Closing the demand gives back the jobs that are being activated, but without a signal when that is done. So wait for them first.
     this.#returns.add(
       offer.type,
       offer.demand.probed().then(() => offer.demand.close()),
@@ -207,7 +216,7 @@ class FeedSession {
     return true;
   }
 
-  /** The proxy passes no job on that it reads after the end of its offer. Without `offer`, all offers have ended. */
+  /** Gives back the jobs of an ended offer, or of all offers, that the proxy had not read by then. The proxy never passes those on. */
   #giveBackUnread(offer?: Offer): void {
     if (this.#receivedJobs >= this.#sentJobs) return;
     const unread = this.#held.entries().filter(([number, held]) => number > this.#receivedJobs && held.offer === (offer ?? held.offer));
@@ -298,7 +307,7 @@ class FeedSession {
     this.#idle.stop();
     this.#cancelWatch?.();
     this.#closeOffers();
-    // Unless the proxy has ended the stream itself, any of its jobs may be running at a worker, and so keeps its lease.
+    // Only after an orderly end is it known what the proxy has read. Otherwise any job may be running at a worker, and keeps its lease.
     if (code === status.OK) this.#giveBackUnread();
     metrics.open.jobStreams--;
     metrics.method('Feed').ended(code, clock.monotonicMs() - this.#startedMs);

@@ -1,4 +1,7 @@
-/** The services millrace.fleet.v1.Queries, Repairs and Sessions, which a cluster serves to proxies. */
+/**
+ * The gRPC services that a cluster serves to the proxies in front of it. Queries answers searches of the history, and announces changes.
+ * Repairs serves batch operations, deletion, erasure and reading records. Sessions coordinates the refresh of sign-in sessions.
+ */
 import { once } from 'node:events';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -24,7 +27,7 @@ import { callerOf } from '../grpc/guarded-services.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
 import type { ResponseStream, ServiceHost } from '../wire/calls.ts';
 
-/** Bytes of one response. A page can be larger than a message may be. */
+/** Most bytes of one response. A page of results can exceed gRPC's limit for a message, so it is sent in pieces. */
 const PIECE_BYTES = 512 * 1024;
 /** Shortest and longest time between two notices of changes, ms. */
 const NOTICE_INTERVAL_MS = 250;
@@ -36,7 +39,7 @@ export function addFleetQueries(server: ServiceHost, context: GatewayContext): v
       void sendJson(call, async (signal) => {
         const found = await answerProxy(call.request, context, callerOf(call), signal);
         if (isProblem(found)) return { refusal: found };
-        // It is read last, so it has each cluster to which an instance had moved by the time of the answer.
+        // The list of clusters is read after the answer, so it includes every cluster that an instance in the answer has moved to.
         const clusterIds = (await context.link?.list())?.clusters.map(({ id }) => id);
         return { ...found, answers: found.answers.map(toJson), clusterIds };
       }),
@@ -106,7 +109,7 @@ function sendChanges(call: ResponseStream<WatchChangesResponse>, { readModel: fi
   let cancel = (): void => undefined;
   const send = (): void => {
     const { behindMs, completeSince } = readModel.freshness();
-    // A proxy that does not read gets the notice when it does.
+    // While the proxy does not read, nothing is written. `hasChanged` stays set for a later notice.
     if (!isFull) {
       isFull = !call.write({ behindMs, completeSince: completeSince ?? '', hasChanged });
       hasChanged = false;

@@ -9,7 +9,7 @@ import type { Failure } from '../wire/calls.ts';
  * that report RESOURCE_EXHAUSTED in place of the status.
  */
 const ENCODED_DETAILS_BYTES_MAX = 6144;
-/** The status details repeat the text, in base64. */
+/** The lower limit for a refusal with a typed reason, whose status details repeat the text in base64. */
 const ENCODED_WITH_REASON_BYTES_MAX = 2560;
 
 /** A refusal in the form that grpc-js takes. A text that is too long for a header is cut. */
@@ -20,7 +20,7 @@ export function grpcError(refusal: Refusal): Failure {
   return { code, details, statusDetails: statusDetails(refusal, details) };
 }
 
-/** `encodeURI` is what grpc-js sends, and no shorter than the encoding of our own server. */
+/** Cuts a text to fit. It measures with `encodeURI`, which grpc-js uses, and which is never shorter than our own server's encoding. */
 function withinHeader(text: string, bytesMax: number): string {
   if (encodeURI(text).length <= bytesMax) return text;
   let kept = '';

@@ -10,7 +10,7 @@ import { PING_INTERVAL_MS, PING_TIMEOUT_MS } from '../wire/keepalive.ts';
 import { REQUEST_BYTES_MAX } from '../wire/message-reader.ts';
 import { addHttp2Compatibility } from './http2-compatibility.ts';
 
-/** Answers a unary call. Other calls have none. */
+/** The callback that answers a unary call. Streaming calls have none. */
 type Respond<T> = (failure: Failure | null, response?: unknown, trailer?: T) => void;
 type Handler = (call: { sendHeaders(): void }, respond: Respond<Trailer>) => void;
 
@@ -60,7 +60,7 @@ export class GrpcJsServer implements ConnectionServer {
   }
 }
 
-/** Our handlers do not know the metadata of grpc-js. */
+/** Adapts a handler that is written for our own server: it translates headers and trailers from and to the `Metadata` of grpc-js. */
 function adapted(handler: Handler): (call: GrpcJsCall, respond?: Respond<Metadata>) => void {
   return (call, respond) => {
     const emit = call.emit.bind(call);

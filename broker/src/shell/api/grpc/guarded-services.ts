@@ -1,4 +1,7 @@
-/** Lets only callers who may use a method reach its handler. */
+/**
+ * Authentication and authorization for gRPC: wraps each handler, so that only callers who may use the method reach it. A proxy calls with
+ * its own credentials, which need the permission `forward`, and names the real caller in a header.
+ */
 
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -16,13 +19,13 @@ import { callerBehindProxy } from '../access/task-rules.ts';
 import type { Credentials, Failure, ResponseStream, ServiceHost } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 
-/** A proxy would pass the name on with its own credentials, which the clusters trust. */
+/** A proxy without authentication refuses that header: it would pass the name on with its own credentials, which the clusters trust. */
 const UNPROVEN_NAME = refuse(
   status.PERMISSION_DENIED,
   `a proxy without --access does not accept the header ${ON_BEHALF_OF_HEADER}: leave it out, or give the proxy an access file and sign in`,
 );
 
-/** Who may call, and where administration is noted. */
+/** Who may call, and the log that records administrative calls. */
 export interface GuardOptions {
   /** Asks who calls. Default: everybody may do everything. */
   readonly access?: Access | undefined;
@@ -39,17 +42,17 @@ const expiryHandlers = new WeakMap<object, (refusal: Refusal) => void>();
 
 const guards = new WeakMap<object, Access>();
 
-/** Returns the present settings of the broker that has accepted a call of `forward`. Undefined: it has none. */
+/** Returns the current access settings for a proxy's stream of forwarded commands. Undefined if authentication is off. */
 export function accessAt(call: object): AccessSettings | undefined {
   return guards.get(call)?.settings;
 }
 
-/** Returns whom a proxy names in a call of `forward`, with this broker's rules. */
+/** Returns the caller that a proxy names for a forwarded command, with this broker's rules applied. */
 export function forwardedCaller(call: object, text: string): ReturnType<typeof callerBehindProxy> {
   return callerBehindProxy(text, accessAt(call));
 }
 
-/** Returns who makes a call. Undefined: the broker does not ask. */
+/** Returns who makes a call. Undefined if authentication is off. */
 export function callerOf(call: object): Caller | undefined {
   return callers.get(call);
 }
@@ -84,7 +87,10 @@ export function guardedServices(host: ServiceHost, options: GuardOptions): Servi
   };
 }
 
-/** Returns `cancelProcessInstance` for `/gateway_protocol.Gateway/CancelProcessInstance`. Throws if the table has no such row. */
+/**
+ * Returns the operation of a method, which has its permission: `cancelProcessInstance` for
+ * `/gateway_protocol.Gateway/CancelProcessInstance`. Throws if there is no such operation.
+ */
 export function operationOf(path: string): Operation {
   if (path.startsWith('/grpc.health.v1.Health/')) return operations.health;
   const name = path.slice(path.lastIndexOf('/') + 1);
@@ -110,7 +116,7 @@ function guard(handler: Handler, operation: Operation, { access, log, isProxy }:
           ? (sender as Caller)
           : (sender?.grant(operations.forward).refusal ?? callerBehindProxy(onBehalfOf, access?.settings));
       if (isProblem(found)) return refuseCall(found);
-      // What only proxies call is theirs to call, whoever it is for.
+      // A method that only proxies may call is checked against the proxy itself, and any other against the caller that it names.
       const refusal = (operation.permission.includes('forward') ? sender : found)?.grant(operation).refusal;
       if (refusal !== undefined) return refuseCall(refusal);
       callers.set(call, found);
@@ -128,7 +134,7 @@ function guard(handler: Handler, operation: Operation, { access, log, isProxy }:
     };
     const sender = access?.identify(credentials);
     if (!(sender instanceof Promise)) return handle(sender);
-    // Nobody else catches what the handler throws now.
+    // The handler now runs in a promise, where the server would not catch what it throws.
     void sender.then(handle).catch((error: unknown) => refuseCall(refuse(status.INTERNAL, `internal error: ${String(error)}`)));
   };
 }

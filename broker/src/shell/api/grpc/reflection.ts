@@ -66,8 +66,7 @@ async function loadMethods(files: string[]): Promise<ReadonlyMap<string, LoadedM
   const root = join(dirname(createRequire(import.meta.url).resolve('@millrace/proto/gateway.proto')), '..');
   const service = new ReflectionService(await withoutOptions(loadSync(files, { includeDirs: [root] })));
   const methods = new Map<string, LoadedMethod>();
-  // The package can only add itself to a server. This object has the same method and stores what it
-  // gets.
+  // @grpc/reflection can only register itself with a server, so this stand-in for a server captures its handlers.
   const catcher = {
     addService(definition: ServiceDefinition, implementation: UntypedServiceImplementation) {
       for (const [name, method] of Object.entries(definition)) {

@@ -1,4 +1,6 @@
-/** Binds a server stream that its reader can resume. */
+/**
+ * Serves a gRPC server stream that a client can resume: each response has a cursor, which the client passes as `after` when it reconnects.
+ */
 import { once } from 'node:events';
 import { status } from '../../../core/protocol/status.ts';
 import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
@@ -20,7 +22,7 @@ export function resumedStream<Request extends { readonly after: string }, Respon
     const caller = callerOf(call);
     let [cursor, isBlocked] = [call.request.after, false];
     const keepalive = new StreamKeepalive(context.timers, () => {
-      // These are most of the cost of an idle reader, so they come as seldom as they may.
+      // Keepalives are most of an idle reader's cost. Counting this one as a sent message makes the next one come as late as allowed.
       keepalive.sent();
       if (!isBlocked) call.write(empty(cursor));
     });

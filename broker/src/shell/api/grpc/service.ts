@@ -1,4 +1,8 @@
-/** A gRPC service for clients, with the handler of each method. The rows of its operations decide what a broker and a proxy serve. */
+/**
+ * Binds the methods of a gRPC service for clients to their handlers, for both a broker and a proxy in front of several clusters. Each
+ * method has a row in the table of operations (`operations.ts`), which gives its permission and its routing in a proxy: carried to
+ * clusters, answered by the proxy itself, or refused. The types here check that each handler fits its row.
+ */
 
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import type { CommandRpc, CommandSteps } from '../../gateway/service/context/command-rpc.ts';
@@ -31,7 +35,9 @@ interface Twofold<Handler> {
   inProxy(context: ServiceContext, restAddress: () => string): Handler;
 }
 
-/** What can serve a method, by its routing in a fleet. Nothing can if it has no row, or if no client asks for it. */
+/**
+ * The kinds of handler that a method may have, by its routing. A method without a row gets a string type, which is the compiler's message.
+ */
 type Binding<Name, Method> =
   Method extends MethodDefinition<infer Request, infer Response>
     ? Name extends NameWith<CarriedRouting>
@@ -52,11 +58,13 @@ type AnyBinding = AnyCommandRpc | QueryRpc<never, object> | Batched<unknown> | T
 export interface Service<Definition extends ServiceDefinition = ServiceDefinition> {
   readonly definition: Definition;
   readonly bindings: Readonly<Record<string, AnyBinding>>;
-  /** See {@link commandHandler}. */
+  /** Whether the answers to commands have a trailer with the command's position in the log, so that clients can read their own writes. */
   readonly sendsPosition: boolean;
 }
 
-/** It does not compile if a method has no row, no handler, or a handler that does not fit its row or its messages. */
+/**
+ * Defines a service. A call does not compile if a method has no row, no handler, or a handler that does not fit its row or its messages.
+ */
 export function service<Definition extends ServiceDefinition>(
   definition: Definition,
   bindings: NoInfer<Bindings<Definition>>,

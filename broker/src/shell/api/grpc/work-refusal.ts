@@ -1,6 +1,6 @@
 /**
- * Refuses calls that begin process instances while no partition takes any, before their requests are read.
- * So a broker that gets too much spends its time on what it has accepted.
+ * Load shedding: while all partitions are full, refuses the calls that create process instances before their requests are even decoded. So
+ * an overloaded broker spends its time on the work that it has accepted.
  */
 
 import { GatewayService } from '@millrace/proto/gateway';

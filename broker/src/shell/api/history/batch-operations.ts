@@ -1,4 +1,7 @@
-/** The service millrace.v1.BatchOperations. Behind a proxy an operation has parts in several clusters, so each call waits for all. */
+/**
+ * The gRPC service millrace.v1.BatchOperations, which acts on many instances or incidents by calling the code of the REST API. Behind a
+ * proxy, an operation has parts in several clusters, so each call first waits until the history of all partitions is current (`'all'`).
+ */
 import * as wire from '@millrace/proto/v1/batch_operations';
 import type { BatchControl } from '../../gateway/service/context/batch-types.ts';
 import type { OperationName } from '../../gateway/service/operations/operations.ts';

@@ -1,4 +1,7 @@
-/** Lets a gRPC method use the queries of the REST API, with their access rules and their way through moves and proxies. */
+/**
+ * Lets a gRPC method query the history with the code of the REST API, which applies the access rules, follows moved instances and works
+ * behind a proxy. The history lags the log, so the query first waits for the writes that were confirmed before the call.
+ */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { PositionToken } from '../../downstream/read-model/queries.ts';
@@ -16,7 +19,7 @@ type Context = ServiceContext & Pick<HistoryContext, 'otherClusters'>;
 
 export type HistoryMethod<Request, Response> = (context: Context) => UnaryHandler<Request, Response>;
 
-/** Whose confirmed writes a call must see: those of the partition of a key, of all, or of none. */
+/** Which confirmed writes a call must see: those of the partition that has this key, those of all partitions, or none. */
 type Writers = bigint | 'all' | 'none';
 
 /** Binds a method to a function that throws a RequestError to refuse. */
@@ -51,6 +54,6 @@ async function positionsOf(awaited: Writers, gateway: ServiceContext): Promise<r
   if (awaited === 'all') return await allPositions(gateway);
   const position = await positionOf(awaited, gateway);
   if (!isProblem<Refusal>(position)) return [position];
-  // The partition of the key may be gone, while its instance runs elsewhere.
+  // The key's partition may have been removed while its instance has moved elsewhere. Then there is nothing to wait for.
   return position.code === status.NOT_FOUND || position.code === status.INVALID_ARGUMENT ? [] : position;
 }

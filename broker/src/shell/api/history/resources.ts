@@ -1,4 +1,4 @@
-/** The service millrace.v1.Resources. */
+/** The gRPC service millrace.v1.Resources: searches deployed decisions, forms and other files in the history, and returns their content. */
 import * as wire from '@millrace/proto/v1/resources';
 import { service } from '../grpc/service.ts';
 import { startForm } from '../rest/queries/definitions.ts';
@@ -12,7 +12,7 @@ export const resourcesService = service(wire.ResourcesService, {
     .search,
   searchForms: new TypedCollection<wire.FormInfo>('forms', wire.FormInfo).search,
   searchResources: new TypedCollection<wire.ResourceInfo>('resources', wire.ResourceInfo).search,
-  // These wait for all partitions: in a fleet, the key of a deployed file names one of another cluster.
+  // `'all'` waits until the history of every partition is current, because in a fleet the key of a deployed file may be another cluster's.
   getResourceContent: historyCall(
     () => 'all',
     async ({ resourceKey }: wire.GetResourceContentRequest, ...call) => {

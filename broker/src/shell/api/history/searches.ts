@@ -1,4 +1,8 @@
-/** The service millrace.v1.Searches. */
+/**
+ * The gRPC service millrace.v1.Searches: searches and reads instances, jobs, incidents and the like in the history. A `TypedCollection`
+ * converts one collection's items to messages. The first argument of `historyCall` gives the key whose partition the history must have
+ * caught up with before the query runs.
+ */
 import { EntryKind } from '@millrace/proto/v1/journal';
 import { LogLevel } from '@millrace/proto/v1/progress';
 import * as wire from '@millrace/proto/v1/searches';
@@ -40,7 +44,7 @@ const decisions = new TypedCollection<wire.DecisionInstanceInfo>('decisionInstan
 async function getVariables({ scopeKey, names }: wire.GetVariablesRequest, ask: Asker): Promise<wire.GetVariablesResponse> {
   const key = String(scopeKey);
   const values = await visibleValues(key, ask);
-  // An unknown key must not pass for a scope without variables.
+  // No variables may mean an unknown key. Then `get` throws NOT_FOUND.
   if (values.size === 0 && (await ask.search('elementInstances', { filter: { elementInstanceKey: key } })).items.length === 0)
     await ask.get('processInstances', key);
   const wanted = new Set(names);

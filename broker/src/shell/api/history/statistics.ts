@@ -1,4 +1,7 @@
-/** The service millrace.v1.Statistics. */
+/**
+ * The gRPC service millrace.v1.Statistics: grouped counts from the history, one page at a time. Only the first page waits until the history
+ * has all confirmed writes.
+ */
 import * as wire from '@millrace/proto/v1/statistics';
 import type { Durations } from '../../../summaries/durations.ts';
 import { jobsByPhase } from '../../../summaries/job-counts.ts';
@@ -16,7 +19,7 @@ interface Paged {
   readonly pageToken: string;
 }
 
-/** `order` must tell all groups apart, because a page token holds its values. */
+/** Builds a method that sorts and pages groups. `order` must tell all groups apart, because a page token holds the values of its fields. */
 function paged<Request extends Paged, Group extends Members, Message>(
   groupsOf: (request: Request, count: Counter) => Promise<readonly Group[]>,
   order: { readonly [Field in keyof NoInfer<Group>]?: 'ASC' | 'DESC' },
@@ -32,7 +35,7 @@ function paged<Request extends Paged, Group extends Members, Message>(
   );
 }
 
-/** Returns these members as the wire has keys and counts. */
+/** Returns these members as bigints, which is how the messages hold keys and counts. */
 function int64s<Name extends string>(group: Readonly<Record<NoInfer<Name>, number | string>>, ...names: Name[]): Record<Name, bigint> {
   return Object.fromEntries(names.map((name) => [name, BigInt(group[name])])) as Record<Name, bigint>;
 }

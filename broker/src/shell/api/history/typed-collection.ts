@@ -1,4 +1,7 @@
-/** Translates between the messages of the contract and a collection of the history, whose fields have the same names. */
+/**
+ * Serves gRPC searches from a collection of the history, such as jobs or incidents. It translates filters and items between the protobuf
+ * messages and the collection, whose fields have the same names.
+ */
 import type { SortField, VariableMatch } from '@millrace/proto/v1/searches';
 import { type CollectionName, collections } from '../../downstream/read-model/collections.ts';
 import type { ItemField } from '../../downstream/read-model/field.ts';
@@ -10,7 +13,7 @@ import { type HistoryMethod, historyCall } from './history-call.ts';
 
 const PAGE_SIZE_DEFAULT = 100;
 const PAGE_SIZE_MAX = 1_000;
-/** The rest of a message is for the token, and for the tags and lengths of the items. */
+/** Most bytes of a page's items. The rest of a message is left for the page token, and for the tags and lengths of the items. */
 const PAGE_BYTES_MAX = MESSAGE_BYTES_MAX - 256 * 1024;
 
 /** A generated enum. Its first name is the common prefix and UNSPECIFIED. */
@@ -94,7 +97,7 @@ export class TypedCollection<Message extends object> {
         filter: filter && this.filterOf(filter),
         sort: sort.map(({ field, descending }) => ({ field, order: descending ? 'DESC' : 'ASC' })),
       });
-      // Only the history can make the cursor of a shorter page.
+      // If the page is too large, search again with half the limit. It cannot simply be cut, because only the history can make its cursor.
       for (let limit = limitOf(pageSize); ;) {
         const page = await asker(...call).search(this.#name, {
           ...search,

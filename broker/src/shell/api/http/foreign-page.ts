@@ -1,4 +1,6 @@
-/** Finds requests that pages of other sites make with the help of a browser. */
+/**
+ * Protects the HTTP ports from cross-site request forgery and DNS rebinding: finds requests that another site's page makes in a browser.
+ */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname as machineName } from 'node:os';
@@ -11,7 +13,7 @@ const PRIVATE_NAME = /^[^.]+$|\.(localhost|internal|svc|cluster\.local)$/;
 export interface PageRules {
   /** Further names of this server, beside those that nobody on the internet can own. */
   readonly allowedHosts?: readonly string[] | undefined;
-  /** Whether the request has valid credentials, which a browser keeps for each name. */
+  /** Whether the request has valid credentials. A browser stores those by host name, so it would not send them to an attacker's name. */
   readonly isIdentified: boolean;
 }
 
@@ -46,7 +48,10 @@ function isOwnName(hostname: string, allowedHosts: readonly string[]): boolean {
   return [machineName(), ...allowedHosts].some((name) => name.toLowerCase() === hostname);
 }
 
-/** A certificate would not fit the foreign name. Browsers send `sec-fetch-site` to such a name only over TLS, and no script can set it. */
+/**
+ * Whether the request came over TLS, which rules out rebinding, as the certificate would not match the attacker's name. Behind a reverse
+ * proxy, `sec-fetch-site` proves it: browsers send it to such a name only over TLS, and no script can set it.
+ */
 function hasCheckedCertificate({ socket, headers }: IncomingMessage): boolean {
   return socket instanceof TLSSocket || (headers['x-forwarded-proto'] === 'https' && headers['sec-fetch-site'] !== undefined);
 }
@@ -63,14 +68,14 @@ function isFromProgram({ method, headers }: IncomingMessage): boolean {
 }
 
 /**
- * Browsers send `sec-fetch-site` only over TLS and to this machine, and call another port or a sibling host the same site.
- * `origin` comes with every command.
+ * Compares `origin`, which browsers send with every command, with `host`. `sec-fetch-site` is not enough: browsers send it only over TLS or
+ * to localhost, and they count another port or a sibling host as the same site.
  */
 function isFromOtherOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin } = headers;
   if (origin === undefined || headers['sec-fetch-site'] === 'same-origin') return false;
-  // For these, a browser first asks whether another origin may send them, and the broker never says yes. So the page is
-  // ours, behind a proxy that has changed `host`, or that proxy allows it.
+  // These headers need a CORS preflight, which the broker never allows. So the page is ours, behind a reverse proxy that has changed
+  // `host`, or that proxy has allowed the request.
   if (headers['x-requested-with'] !== undefined || /^application\/json/i.test(headers['content-type'] ?? '')) return false;
   return !URL.canParse(origin) || new URL(origin).host !== headers.host;
 }

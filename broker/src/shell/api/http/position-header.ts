@@ -1,4 +1,4 @@
-/** The header or trailer of an answer that tells where its command was written. */
+/** The response header or trailer with the log position of a command. A client passes it to later queries to read its own writes. */
 import type { WrittenCommand } from '../../gateway/service/context/submit.ts';
 
 /** Its value is `partition=position`, separated by commas if there are several. */

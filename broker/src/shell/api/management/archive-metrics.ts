@@ -1,4 +1,7 @@
-/** Metrics of the archive. Followers have only the counter, so that `increase` sees the first gap of a new leader. */
+/**
+ * Prometheus metrics of the archive, the continuous backup; a base is a full copy of a partition in it. Only leaders report the gauges.
+ * Followers report the counter of gaps too, so that it exists before they lead and `increase` sees their first gap.
+ */
 import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import type { ArchiveStatus } from '../../downstream/archive/writing/partition-archiver.ts';
 import type { ManagementView } from './page-request.ts';

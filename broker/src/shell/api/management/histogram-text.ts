@@ -1,4 +1,7 @@
-/** Writes histograms of durations. Those who measure keep the buckets, and the histogram type of the library cannot take them over. */
+/**
+ * Writes histograms of durations in the text format of Prometheus. The measuring code keeps its own buckets, which the library's histogram
+ * type cannot import.
+ */
 
 export interface HistogramMetric {
   readonly name: string;

@@ -1,10 +1,13 @@
-/** Metrics of the limits of job types. Only the leader of a partition has its samples, so a sum over all brokers is right. */
+/**
+ * Prometheus metrics of the concurrency and rate limits of job types. Only the leader of a partition reports it, so a sum over all brokers
+ * is right.
+ */
 import { Gauge, type Registry } from '@prometheus-io/client';
 import { LENDER_PARTITION_ID, type LimitUse } from '../../../core/protocol/values/job-limit.ts';
 import { labelText } from '../../platform/label-text.ts';
 import type { ManagementView } from './page-request.ts';
 
-/** Undefined: the partition has no sample. */
+/** Reads one value; undefined for no sample. `isLender`: this is partition 1, which owns the limit and lends permits to the others. */
 type Read = (use: LimitUse, isLender: boolean) => number | undefined;
 
 const gauges: Readonly<Record<string, readonly [help: string, read: Read]>> = {

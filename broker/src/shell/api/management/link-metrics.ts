@@ -1,4 +1,7 @@
-/** Metrics of the link to the other clusters of a fleet. A broker that is in no fleet has no samples. */
+/**
+ * Prometheus metrics of this broker's connections to the other clusters of its fleet. The home cluster is the one that distributes
+ * deployments. A broker that is in no fleet has no samples.
+ */
 import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import type { ManagementView } from './page-request.ts';
 

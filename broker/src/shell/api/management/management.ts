@@ -76,7 +76,7 @@ export function openManagement(options: ManagementOptions): Promise<Management> 
   return servePages(brokerPages, options);
 }
 
-/** The same with other pages. */
+/** Like {@link openManagement} with other pages, for a proxy or a standby. */
 export async function servePages<View extends ProcessView>(
   pages: Pages<View>,
   { host, port, view, tls }: ManagementOptions<View>,
@@ -98,11 +98,11 @@ export async function servePages<View extends ProcessView>(
   };
 }
 
-/** Returns who asks for a page, or why they may not see it. Undefined: nobody needs to know. */
+/** Returns who asks for a page, or why they may not see it. Undefined if the page is open to all, or authentication is off. */
 async function callerOf(request: IncomingMessage, operation: Operation, view: ProcessView): Promise<Caller | Refusal | undefined> {
   const isOpen = operation.permission.includes('open');
   const isScrape = operation === operations.metrics;
-  // Probes ask by any name of this machine. Their pages have no data of processes.
+  // Open pages skip the check of the host name too: probes use any name of this machine, and these pages reveal no process data.
   if (isOpen && !isScrape) return undefined;
   const { authorization } = request.headers;
   const isAnonymous = isOpen && (authorization === undefined || showsProcesses(undefined, view));
@@ -119,7 +119,7 @@ async function callerOf(request: IncomingMessage, operation: Operation, view: Pr
   return foreign === undefined ? (found?.grant(operation).refusal ?? found) : refuse(status.PERMISSION_DENIED, foreign);
 }
 
-/** Metrics are about all tenants and processes, so a caller needs a rule without limits for those that name them. */
+/** Whether a caller may see the metrics that name processes. They cover all tenants and processes, so that needs a rule without limits. */
 function showsProcesses(caller: Caller | undefined, { access }: ProcessView): boolean {
   if (access === undefined || access.settings.publicMetrics === true) return true;
   return caller !== undefined && caller.grant(operations.processMetrics).limits === undefined;
@@ -141,7 +141,7 @@ function leadToWebPage({ request, response, view }: PageRequest<ProcessView>): v
   response.writeHead(302, { location: `${scheme}://${hostname}:${port}/`, 'cache-control': 'no-store' }).end();
 }
 
-/** The operation that decides who may learn that a path or a method is wrong. */
+/** For a request that matches no page: the operation whose permission the caller needs to get 404 or 405 rather than a refusal. */
 function operationAt<View extends ProcessView>(pages: Pages<View>, path: string): Operation {
   return (
     (pages[`GET ${path}`] ?? pages[`POST ${path}`])?.[0] ?? (path.startsWith('/health/') ? operations.health : operations.inspectCluster)

@@ -60,7 +60,9 @@ function createRegistry(view: ManagementView): Registry {
   return registry;
 }
 
-/** The library counts processor time from this call on, which is the first request. So the time before it is added. */
+/**
+ * Adds the usual metrics of a Node process. The library counts CPU time only from this call, at the first scrape, so earlier time is added.
+ */
 export function addDefaultMetrics(registry: Registry): void {
   const { user, system } = process.cpuUsage();
   collectDefaultMetrics({ register: registry });
@@ -171,7 +173,7 @@ const gaugeHelp: Readonly<Record<string, string>> = {
   logTimeAheadSeconds: 'How far the timestamps in the log are ahead of the clock of the leader',
 };
 
-/** Adds counters of partitions that are new. While a broker starts, and is asked already, there are none. */
+/** Registers the partitions' metrics that are not registered yet. It runs on each scrape, because a starting broker has no partitions. */
 function addCounters({ registry, counters }: Metrics, view: ManagementView): void {
   // A counter that begins at 0 lets `rate` see its first increase.
   const names = [

@@ -17,7 +17,7 @@ import { RequestError } from '../http/problem-document.ts';
 
 export type Component = HealthComponent;
 
-/** The members of the partitions. See `LocalClusterView`. */
+/** The Raft groups of the partitions as this broker sees them: which have a leader, their members, and this broker's clock offset. */
 interface GroupsView {
   refresh(): Promise<void>;
   leaders(): ReadonlyMap<number, boolean>;
@@ -50,7 +50,7 @@ export interface ProcessView {
   readonly log?: Logger;
 }
 
-/** The same with what only a member of a cluster has. */
+/** A {@link ProcessView} with the additions that only a member of a cluster has. */
 export interface ManagementView extends ProcessView, ExporterHost {
   /** The archive of the partitions that this broker leads. */
   archive?(): readonly ArchiveStatus[];
@@ -60,7 +60,7 @@ export interface ManagementView extends ProcessView, ExporterHost {
   readonly jobWaits?: JobWaits;
   /** Runs that have ended as failed while this broker led their partitions, by job type. */
   readonly failedRuns?: ReadonlyMap<string, number>;
-  /** By job type, how often a job was put off for lack of a fitting worker. */
+  /** By job type, how often a job was postponed because the worker could not continue its journal of durable steps. */
   readonly unfitJobs?: ReadonlyMap<string, number>;
   /** Counters of a partition. */
   partitionMetrics(id: number): Readonly<Record<string, number>>;
@@ -94,7 +94,7 @@ export function startedGateway({ view }: PageRequest<ProcessView>): ServiceConte
   return gateway;
 }
 
-/** The leader of a partition counts it, so that the sum over all brokers is right. */
+/** The partitions that this broker leads. Metrics count only those, so that the sum over all brokers is right. */
 export function ledPartitions(view: ManagementView): readonly number[] {
   return view.partitions().flatMap((partition) => (partition.status().role === 'leader' ? [partition.number] : []));
 }

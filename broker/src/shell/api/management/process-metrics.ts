@@ -85,7 +85,7 @@ export function addProcessMetrics(registry: Registry, view: ManagementView): voi
       registers: [registry],
       async collect() {
         const found = await view.readModel()?.statistics(statistic, about, { partitions: ledPartitions(view) });
-        // Not before: two servers of Prometheus may ask at the same time.
+        // Reset only after the await, because two scrapes may overlap.
         this.reset();
         if (found === undefined || isProblem(found)) return;
         const [bounded, values] = [boundedLabels(), new Map<string, number>()];

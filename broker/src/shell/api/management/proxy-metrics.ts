@@ -1,4 +1,4 @@
-/** The metrics of a proxy: those of a gateway, and how it sees each cluster. */
+/** The Prometheus metrics of a proxy, which gives a fleet of clusters one address: those of a gateway, and how it sees each cluster. */
 import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import { statusName } from '../../../core/protocol/status.ts';
 import type { ClusterRoute } from '../../gateway/proxy/cluster-route.ts';

@@ -1,4 +1,4 @@
-/** The management pages of a proxy. */
+/** The management pages of a proxy, which gives several clusters one address. It refuses the pages that only make sense for one broker. */
 
 import type { FleetClusters } from '../../gateway/proxy/fleet-clusters.ts';
 import { notInProxy } from '../../gateway/proxy/own-address.ts';

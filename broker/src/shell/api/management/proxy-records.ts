@@ -8,7 +8,7 @@ import { type PageRequest, startedGateway } from './page-request.ts';
 import type { ProxyView } from './proxy-pages.ts';
 import { FIRST_POSITION_HEADER, RECORDS_HEADERS } from './records-page.ts';
 
-/** It has the query parameters of a broker's page. */
+/** Streams the records as lines of JSON. Query parameters, as for a broker: `partition`, `from` (first position) and `follow`. */
 export async function answerProxyRecords(page: PageRequest<ProxyView>): Promise<void> {
   const { response, url, closing } = page;
   const [partition, from] = [wholeNumber(url, 'partition'), BigInt(wholeNumber(url, 'from') ?? 0)];
@@ -25,7 +25,7 @@ export async function answerProxyRecords(page: PageRequest<ProxyView>): Promise<
     const refusal = await startedGateway(page).repairs.follow(call, page);
     if (refusal !== undefined) throw refusedRequest(refusal);
   };
-  // Each partition begins with a message that says where its log begins.
+  // A first read from beyond the end gets no records, but one message for each partition that says where its log begins.
   const firsts = new Map<number, bigint>();
   await read({ after: behindAll(page.view) }, async ({ partitionId, firstPosition }) => void firsts.set(partitionId, firstPosition));
   response.writeHead(200, {
@@ -42,7 +42,7 @@ export async function answerProxyRecords(page: PageRequest<ProxyView>): Promise<
     const lines = records.map(({ json }) => `${json}\n`).join('');
     if (!response.write(lines)) await once(response, 'drain', { signal: stopped }).catch(() => undefined);
   });
-  // Only a broken connection tells the reader that records are missing.
+  // If the read was cut short, break the connection: only that tells the reader that records are missing.
   if (follow || !signal.aborted) response.end();
   else response.destroy();
 }

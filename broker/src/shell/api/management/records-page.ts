@@ -50,7 +50,7 @@ export async function answerRecords({ response, url, view, closing }: PageReques
         ),
       ),
     );
-    // Only a broken connection tells the reader that records are missing. An error breaks it, too.
+    // If the read was cut short, break the connection: only that tells the reader that records are missing. An error breaks it too.
     if (follow || !stopped.signal.aborted) response.end();
     else response.destroy();
   } finally {

@@ -25,7 +25,7 @@ export function addScheduleMetrics(registry: Registry, view: ManagementView): vo
         for (const partition of view.partitions()) {
           const use = partition.scheduleUse?.();
           if (use === undefined) continue;
-          // The resume after a restore makes schedules due at 0.
+          // The resume after a restore sets the due time to 0, which must not count as overdue since 1970.
           const overdueSeconds = Math.max(0, nowMs - (use.dueAtMs || nowMs)) / 1000;
           this.set({ partition: String(partition.id) }, { ...use, overdueSeconds }[member]);
         }

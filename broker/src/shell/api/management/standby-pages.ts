@@ -1,4 +1,4 @@
-/** The management pages of a standby. */
+/** The management pages of a standby: a copy of a cluster that follows its backup archive, until `POST /promote` makes it the cluster. */
 import { Gauge, Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { PROMOTION_MODES, type Standby, type StandbyStatus } from '../../downstream/standby/standby.ts';

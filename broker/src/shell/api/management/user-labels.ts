@@ -1,9 +1,12 @@
-/** Bounds the samples of a metric whose labels are texts of users. */
+/** Bounds the cardinality of a metric whose label values come from users, such as job types. */
 import { LabelSets, labelText } from '../../platform/label-text.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-/** Returns a function for one scrape, which shortens labels. It empties those for which the tenant has no room. */
+/**
+ * Returns a function for one scrape, which shortens label values. Once a tenant has used up its share of distinct label sets, further sets
+ * get empty values, and so fall into one sample.
+ */
 export function boundedLabels(): (labels: Labels, tenantId: string) => Labels {
   const sets = new LabelSets();
   return (labels, tenantId) => {

@@ -1,4 +1,7 @@
-/** Metrics of workers, and of the jobs that wait for them. Only the leader of a partition counts its jobs. */
+/**
+ * Prometheus metrics of workers, open jobs and runs (enqueued jobs). Only a partition's leader counts its jobs, so sums over brokers are
+ * right.
+ */
 import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { COUNTED_STATES, countRunTypes } from '../../../summaries/state-counts.ts';

@@ -1,4 +1,7 @@
-/** The gRPC services of a proxy: those that a broker has for clients, on another context. */
+/**
+ * Adds the gRPC services of a proxy, which gives several clusters one address. They are the services that a broker has for clients, with a
+ * context that routes to the clusters. Methods that concern a single cluster are refused.
+ */
 
 import { notInProxy } from '../../gateway/proxy/own-address.ts';
 import type { ProxyContext } from '../../gateway/proxy/proxy-context.ts';

@@ -23,7 +23,7 @@ export function sendChanges(response: ServerResponse, caller: Caller | undefined
   let cancelEvent: Cancel = () => undefined;
   let cancelHeartbeat: Cancel = () => undefined;
   const write = (text: string): void => {
-    // A client that does not read gets the next event when it has read this one.
+    // Nothing is buffered for a client that does not read. It gets a later event once it has caught up.
     if (!response.writableNeedDrain) response.write(text);
     cancelHeartbeat();
     cancelHeartbeat = timers.schedule(HEARTBEAT_MS, () => write(':\n\n'));

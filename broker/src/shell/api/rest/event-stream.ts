@@ -1,4 +1,4 @@
-/** Carries a stream that its reader can resume as server-sent events. */
+/** Sends a resumable stream as server-sent events. Each event's id is a cursor, which the browser sends back when it reconnects. */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { PASSING, type Streamed, serveStream } from '../../gateway/service/dispatch/response-stream.ts';
@@ -12,12 +12,14 @@ export const EVENT_STREAM = 'text/event-stream';
 /** How long a browser waits before it reconnects, ms. */
 const RECONNECT_MS = 500;
 
-/** A browser that reconnects repeats its address, so the header comes first. */
+/** The cursor to resume from. A browser that reconnects repeats the original URL, so `last-event-id` takes precedence over `after`. */
 export function cursorOf(request: RestRequest): string {
   return request.header('last-event-id') || (request.query.get('after') ?? '');
 }
 
-/** `itemsOf` returns what becomes an event each. A stream that ends without any is answered with 204, which stops a browser. */
+/**
+ * `itemsOf` splits a response into items, one for each event. A stream that ends without any gets 204, which stops a browser's reconnects.
+ */
 export function eventStream<Request, Response extends { readonly cursor: string }>(
   { run, asked, itemsOf }: { run: Streamed<Request, Response>; asked: Request; itemsOf(response: Response): readonly { cursor: string }[] },
   request: RestRequest,
@@ -40,7 +42,7 @@ export function eventStream<Request, Response extends { readonly cursor: string 
       // JSON has line breaks only between its tokens.
       const items = itemsOf(response);
       const events = items.map((item) => `id: ${item.cursor}\ndata: ${writeJson(item).replace(/[\r\n]/g, ' ')}\n\n`);
-      // An id without data is no event, but a browser resumes behind it, and so misses nothing after a quiet beginning.
+      // An id without data fires no event, but sets the browser's cursor. So a reconnect misses nothing, even before the first event.
       if (items.at(-1)?.cursor !== response.cursor) events.push(`id: ${response.cursor}\n\n`);
       if (events.length > 0 && !out.write(events.join(''))) await once(out, 'drain', { signal }).catch(() => undefined);
     };
@@ -49,7 +51,7 @@ export function eventStream<Request, Response extends { readonly cursor: string 
     const refusal = await whileAuthorized(serve, request, context).finally(() => keepalive.stop());
     if (out.writableEnded) return;
     if (refusal === undefined) return void (out.headersSent ? out : out.writeHead(204)).end();
-    // A browser reconnects after the end of a stream, but never after another status than 200.
+    // A browser reconnects after a stream ends, but never after a status other than 200. So a transient refusal ends a stream normally.
     if (!out.headersSent && !(PASSING.has(refusal.code) && request.header('accept') === EVENT_STREAM)) throw refusedRequest(refusal);
     begin();
     out.end(`: ${refusal.problem.replace(/\s+/g, ' ')}\n\n`);

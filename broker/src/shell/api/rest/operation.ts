@@ -19,7 +19,7 @@ export interface RestContext {
   readonly gateway: ServiceContext;
   /** Undefined: this broker keeps none, and queries answer 501. */
   readonly readModel: ReadModel | undefined;
-  /** Only of a broker, whose read model lacks the other clusters of its fleet: the ways to them, by id. */
+  /** Channels to the other clusters of the fleet, by id, for following moved instances. Only a broker has it; a proxy reads all anyway. */
   readonly otherClusters?: (() => Promise<ReadonlyMap<number, Channel>>) | undefined;
   /** The value of `--trace-url`. */
   readonly traceUrl?: string | undefined;
@@ -27,7 +27,7 @@ export interface RestContext {
   readonly access?: Access | undefined;
 }
 
-/** What searches and batch operations need of it. */
+/** The part of {@link RestContext} that searches and batch operations need. */
 export type HistoryContext = Pick<RestContext, 'gateway' | 'readModel' | 'otherClusters'>;
 
 /** One request, as its operation sees it. */
@@ -39,13 +39,13 @@ export interface RestRequest {
   header(name: string): string | undefined;
   /** Who makes the request. Undefined: the broker does not ask. */
   readonly caller: Caller | undefined;
-  /** Their rules with the permission `tasks`, which `caller` lacks. */
+  /** The caller's rules for the permission `tasks` (working on one's own user tasks), which `caller.rules` does not include. */
   readonly taskRules?: Caller['rules'];
   /** Aborts when the client goes away. */
   readonly signal: AbortSignal;
-  /** Where earlier commands of the same connection were written. */
+  /** The log positions of earlier commands on the same connection. Queries wait for them, so that a client reads its own writes. */
   readonly written: readonly PositionToken[];
-  /** Makes the connection forget them. */
+  /** Makes the connection forget {@link written}. */
   forgetWritten?(): void;
   /** Notes how old an answer of the read model is. The reply says the age of the oldest one. */
   answeredWith(freshness: Freshness): void;
@@ -59,15 +59,15 @@ export interface RestReply {
   /** Default: JSON. */
   readonly contentType?: string;
   readonly body?: string | Uint8Array;
-  /** In place of all others: writes an answer that goes on. It throws a RequestError only before the headers. */
+  /** For a streamed answer, in place of all other members: writes the response itself. It throws a RequestError only before the headers. */
   readonly stream?: (response: ServerResponse) => Promise<void>;
   /** Called when the body has left the broker. */
   readonly sent?: () => void;
 }
 
 /**
- * A method and a path, with the code that answers. `id` is its name in the OpenAPI document, and names the operation of
- * the service that it serves, unless `serves` is that operation.
+ * A method and a path, with the code that answers. `id` is its name in the OpenAPI document. Its permission comes from an operation of the
+ * service layer: `serves`, or else the one that is named `id`.
  */
 export type Operation = Route &
   ({ readonly id: OperationName; readonly serves?: undefined } | { readonly id: string; readonly serves: ServiceOperation });
@@ -77,7 +77,7 @@ export function servedBy(operation: Operation): ServiceOperation {
   return operation.serves === undefined ? operations[operation.id] : operation.serves;
 }
 
-/** What each operation says about itself, where shared code makes the rest. */
+/** The members that an operation passes to a helper, such as `search`, which builds the rest of it. */
 export interface Described extends Pick<Route, 'path' | 'summary'> {
   readonly id: OperationName;
 }
@@ -143,8 +143,8 @@ export function command<Body, Request, Response>(described: CommandOperation<Bod
 }
 
 /**
- * Header of a request: the person who makes it, percent-encoded. A proxy with a log-in sets it. It
- * counts only where the broker does not ask who calls.
+ * Request header with the name of the person who makes it, percent-encoded, for the audit trail. A reverse proxy with a log-in sets it. It
+ * counts only while authentication is off.
  */
 export const ACTOR_HEADER = 'millrace-actor';
 /** Longest name of a person, characters. */

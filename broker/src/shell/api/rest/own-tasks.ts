@@ -1,4 +1,7 @@
-/** Serves callers with the permission `tasks`: the user tasks that name them or one of their groups, and nothing else. */
+/**
+ * Serves callers with the permission `tasks`: the user tasks that name them or one of their groups, and nothing else. After checking that a
+ * task is the caller's, it runs the ordinary operation as a delegate: the same caller, with `read` and `operate` for this request.
+ */
 import type { Item } from '../../downstream/read-model/collections.ts';
 import { oversizedFilter } from '../../downstream/read-model/queries/limits.ts';
 import { VARIABLE_FIELDS } from '../../downstream/read-model/queries/variable-sql.ts';
@@ -70,7 +73,10 @@ async function knownTask(key: string, request: RestRequest, context: RestContext
   return (await ask(request, context, (readModel, options) => readModel.get('userTasks', key, options))).item;
 }
 
-/** A command is judged by the task as its partition has it, and follows it through a move, whatever the headers ask for. */
+/**
+ * Reads the task for a command's check. It waits until the history has caught up with the task's partition, and follows the task if its
+ * instance has moved, whatever the request's headers say.
+ */
 async function latestTask(key: string, request: RestRequest, context: RestContext): Promise<Task | undefined> {
   const taskAfter = async (present: string): Promise<Task | undefined> => {
     const wait = { after: [accepted(await context.gateway.repairs.processedPosition(BigInt(present)))], timeoutMs: WAIT_MS };
@@ -97,7 +103,10 @@ function forbidden(problem: string): RequestError {
   return new RequestError(403, 'FORBIDDEN', problem);
 }
 
-/** The delegate sees only the tenants and processes of the rules. Of those, the filter leaves the caller's tasks. */
+/**
+ * Searches as the delegate, who sees all tasks in the tenants and processes of the rules. An added filter keeps only the caller's own, and
+ * those that the caller's other rules let them read.
+ */
 async function search({ operation, request, body, context, caller, taskRules }: TaskRequest): Promise<RestReply> {
   const given = readJson(body);
   const { filter = {} } = searchOf<'userTasks'>(given);
@@ -121,7 +130,7 @@ async function search({ operation, request, body, context, caller, taskRules }: 
   return await operation.run({ ...request, caller: delegateOf(caller, taskRules, readRules) }, Buffer.from(limited), context);
 }
 
-/** Throws for a filter that is too large. */
+/** Whether a filter has a condition on variables. Throws for a filter that is too large. */
 function namesVariables(filter: object): boolean {
   const oversized = oversizedFilter(filter);
   if (oversized !== undefined) throw invalidRequest(oversized.problem);
@@ -129,7 +138,7 @@ function namesVariables(filter: object): boolean {
   return VARIABLE_FIELDS.some((name) => text.includes(`"${name}":`));
 }
 
-/** The instance goes on after the task, and what it learns then is not the caller's to see. */
+/** Refuses the variables of an ended task, because the instance goes on, and the caller must not see its later values. */
 function readVariables({ task, caller, run }: Checked): Promise<RestReply> | RestReply {
   if (hasEnded(task))
     throw forbidden(`the user task ${task.userTaskKey} has ended, and ${caller.name} may read only the variables of open ones`);

@@ -41,7 +41,7 @@ export async function sendPageFile(request: IncomingMessage, response: ServerRes
   if (request.method !== 'GET' && request.method !== 'HEAD')
     throw new RequestError(405, 'METHOD_NOT_ALLOWED', 'the page can only be read; the REST API is below /v2');
   const name = extname(url.pathname) === '' ? INDEX : url.pathname.slice(1);
-  // Browsers name HTML. Programs such as curl accept everything, and a probe would take the page for a good answer.
+  // Only browsers ask for HTML by name. Other clients get 404, or a probe with a wrong path would take the page for a healthy answer.
   if (extname(url.pathname) === '' && url.pathname !== '/' && !request.headers.accept?.includes('text/html')) throw notFound(url);
   const type = TYPES[extname(name)];
   const content = type === undefined || !PLAIN_PATH.test(name) ? undefined : await contentOf(name);

@@ -14,8 +14,8 @@ export const INCOMPLETE_BODIES_BYTES_MAX = 256 * 1024 * 1024;
 /** The first bytes of each body are not counted, so small commands pass while uploads use up the budget. */
 const SMALL_BODY_BYTES_MAX = 16 * 1024;
 /**
- * So much of a body that is refused is read all the same, bytes. A client sees the answer only when it has sent its
- * request; before, it sees a broken connection without a reason.
+ * Up to this many bytes of an oversized body are read and discarded. A client reads the answer only after it has sent its request, so
+ * closing earlier would show it a broken connection without a reason.
  */
 const IGNORED_BYTES_MAX = 64 * 1024 * 1024;
 

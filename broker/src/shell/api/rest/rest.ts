@@ -240,7 +240,10 @@ async function answerOperation({ request, response, url, caller }: Asked, option
   send(response, reply);
 }
 
-/** A slow reader keeps its answer in memory. Only that of a query may be refused, because it has changed nothing. */
+/**
+ * Charges an answer to a memory budget until it is sent, because a slow reader keeps it in memory. Only queries are charged and may be
+ * refused, because they have changed nothing.
+ */
 function reserveUntilSent(response: ServerResponse, { body = '' }: RestReply): void {
   if (response.destroyed) return;
   const release = answerBudget.reserve(body.length);
@@ -277,8 +280,8 @@ function sendProblem(response: ServerResponse, thrown: unknown, path: string, lo
     log?.error({ path, error: String(thrown) }, 'a REST request failed by a fault of the broker');
   if (response.headersSent || isGone) return void response.destroy();
   const error = thrown instanceof RequestError ? thrown : new RequestError(500, 'INTERNAL', `internal error: ${String(thrown)}`);
-  // The rest of a body that is too large is not read, so the connection cannot be used again.
   if (error.retryAfterMs !== undefined) response.setHeader('retry-after', Math.ceil(error.retryAfterMs / 1000));
+  // After status 413, the rest of the body may be unread, so the connection cannot be used again.
   if (error.httpStatus === 413) response.setHeader('connection', 'close');
   send(response, { httpStatus: error.httpStatus, contentType: 'application/problem+json', body: problemDocument(error, path) });
 }

@@ -59,7 +59,7 @@ export const count: Shape<number> = scalar(
   `a whole number from 0 to ${2 ** 31 - 1}`,
   (value) => isInt32(value) && value >= 0,
 );
-/** For those that have 64. */
+/** For the fields of the contract that have 64 bits. */
 export const int64: Shape<bigint> = { schema: integer.schema, read: (json, at) => BigInt(integer.read(json, at)) };
 
 function isInt32(value: unknown): value is number {

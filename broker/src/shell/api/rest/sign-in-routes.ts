@@ -56,7 +56,7 @@ export class SignInRoutes {
     return identity && this.#access.callerNamed(identity.name, identity.groups, 'session');
   }
 
-  /** Sends a browser without a session to the public address first, because the cookies must belong to that one. */
+  /** Redirects a browser without a session to the sign-in at the public URL, because the cookies must be set for that origin. */
   leadToSignIn(response: ServerResponse, { pathname, search }: URL): void {
     redirect(response, { location: `${this.#url}${SIGN_IN}?${new URLSearchParams({ next: pathname + search }).toString()}`, cookies: [] });
   }

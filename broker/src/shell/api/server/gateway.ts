@@ -71,7 +71,7 @@ export function openGateway(options: GatewayOptions & Pick<HistoryContext, 'othe
   return serveGrpc(options, context, shuttingDown, addServices);
 }
 
-/** The same for any context. `shuttingDown` has the signal of the context. */
+/** Starts a gRPC server for any context, a broker's or a proxy's. `shuttingDown` is the controller of the context's shutdown signal. */
 export async function serveGrpc<Context extends ServiceContext>(
   options: PortOptions,
   context: Context,

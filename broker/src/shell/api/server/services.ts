@@ -1,4 +1,7 @@
-/** The one list of the gRPC services for clients. A broker, a proxy, and the stream of commands between them serve what is in it. */
+/**
+ * The one list of the gRPC services for clients, which both a broker and a proxy serve. From it follows the list of the commands that a
+ * proxy may forward ("carry") to a cluster, by name.
+ */
 
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandStreamService } from '@millrace/proto/v1/command_stream';
@@ -123,7 +126,7 @@ const services = [
 
 type MethodOf<Listed> = Listed extends Service<infer Definition> ? keyof Definition : never;
 
-/** A row that a proxy carries does not compile until a service or this has its handler. */
+/** Handlers for the operations that a proxy forwards but that have no gRPC method. The type makes a missing handler a compile error. */
 export type WithoutMethod = Record<Exclude<NameWith<CarriedRouting>, MethodOf<(typeof services)[number]>>, AnyCommandRpc>;
 
 const outcomes: WithoutMethod = {
@@ -145,7 +148,7 @@ const outcomes: WithoutMethod = {
   outputByKey,
   awaitOutput,
 };
-/** The forms that only REST has of operations with a method. */
+/** REST variants of operations that also have a gRPC method. A proxy forwards them under names of their own. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];
 
 const carried = new Map<string, AnyCommandRpc>();
@@ -160,7 +163,9 @@ export function carriedCommand(name: string): AnyCommandRpc | undefined {
   return carried.get(name);
 }
 
-/** The full names of the services. The stream of commands is added around the others, because it runs their handlers. */
+/**
+ * The full names of the services, for health checks and reflection. CommandStream is registered elsewhere, as it wraps the other services.
+ */
 const names = [...services.map(({ definition }): object => definition), CommandStreamService].map(
   (definition) => (Object.values(definition) as { readonly path: string }[])[0]?.path.split('/')[1] ?? '',
 );

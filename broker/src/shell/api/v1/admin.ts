@@ -1,4 +1,7 @@
-/** The service millrace.v1.Admin. It translates to the operations in `service/admin`. */
+/**
+ * The gRPC service millrace.v1.Admin: topology, backups, replicas, partitions and upgrades. It converts between the protobuf messages and
+ * the operations in `shell/gateway/service/admin`.
+ */
 
 import {
   AdminService,
@@ -60,7 +63,7 @@ export const adminService = service(AdminService, {
 
 async function topologyOfFleet(cluster: TopologyView, restAddress: string): Promise<GetTopologyResponse> {
   const { clusterId, nodeId, clusterSize, partitionCount, replicationFactor, version } = cluster;
-  // The partitions have their numbers already.
+  // A proxy's partition ids already include the cluster id, so cluster 0 is passed, which leaves them unchanged.
   const brokers = (await cluster.askBrokers()).map((broker) => brokerOf(broker, { clusterId: 0 }));
   const sizes = { clusterSize, partitionCount, replicationFactor };
   return GetTopologyResponse.fromPartial({ ...sizes, clusterId, nodeId, version, brokers, restAddress });

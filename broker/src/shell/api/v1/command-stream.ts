@@ -1,4 +1,7 @@
-/** The service millrace.v1.CommandStream: runs the handlers of unary methods for the commands of a stream. */
+/**
+ * The service millrace.v1.CommandStream: lets a client send many unary calls in batches on one stream, which saves the cost of an HTTP/2
+ * stream for each. Every command runs the handler of its unary method, and is answered by its id.
+ */
 
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import { encodeMessage } from '@millrace/proto/fast-writer';
@@ -23,10 +26,13 @@ import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer
 
 /** Most commands of one message. With so many unanswered ones, nothing more is read from the client. */
 const COMMANDS_MAX = 1000;
-/** A message with so many bytes of answers gets no more. */
+/** A message is sent when its answers reach this many bytes. */
 const MESSAGE_BYTES = 512 * 1024;
 const NO_BYTES = Buffer.alloc(0);
-/** A message beyond the client's limit would end the stream, and leave the outcome of its other commands unknown. */
+/**
+ * The answer to GetRun if the run (an enqueued job, with its input and result) is too large. A message beyond the client's limit would end
+ * the stream, and leave the outcome of its other commands unknown.
+ */
 const RUN_TOO_LARGE: Failure = {
   code: status.UNIMPLEMENTED,
   details: `the stream carries no run of more than ${MESSAGE_BYTES} bytes: call the method by itself`,
@@ -62,15 +68,15 @@ interface Method {
 export interface CommandStreamParts {
   readonly shuttingDown: AbortSignal;
   readonly log?: Logger | undefined;
-  /** As the option of the gRPC server. */
+  /** Returns the overload check of a method, which refuses a command before its request is decoded. */
   refusalOf(path: string): Method['refusal'];
 }
 
 type Call = DuplexCall<StreamCommandsRequest, StreamCommandsResponse> & { readonly credentials: Credentials };
 
 /**
- * Stands between a server and its services, and keeps the handlers of the methods that a stream carries. It must get them
- * with their guards, so that each command is checked.
+ * Stands between a server and its services, and records the handlers of the methods that a stream carries. The handlers must already be
+ * wrapped in their access checks, so that each command is checked.
  */
 export class CommandStreams implements ServiceHost {
   readonly #server: ServiceHost;
@@ -130,7 +136,7 @@ class CommandSession {
       this.#flush();
     };
     call.on('end', endAfterLastAnswer);
-    // Commands that arrive meanwhile are refused, because each is checked.
+    // When the token expires, answer the open commands and then end. Later commands fail their own access check.
     onExpiry(call, endAfterLastAnswer);
     call.on('data', (request: StreamCommandsRequest) => this.#receive(request));
     this.#write([]);
@@ -177,7 +183,7 @@ class CommandSession {
 
   #answer(id: number, failure: Failure | null, response: Buffer, trailer: Trailer | undefined): void {
     this.#unanswered--;
-    // The answers to one batch of the log come in one run of microtasks.
+    // The answers for one batch of the log arrive in consecutive microtasks, so one more microtask sends them as one message.
     if (this.#answers.length === 0) queueMicrotask(this.#flush);
     const message = failure?.details ?? '';
     const code = failure?.code ?? status.OK;
@@ -208,7 +214,7 @@ class CommandSession {
     if (!this.#call.cancelled && !this.#call.write({ answers, closing: this.#parts.shuttingDown.aborted })) this.#hasRoom = false;
   }
 
-  /** A client that does not read its answers, or is far ahead of them, gets no more commands run. */
+  /** Back pressure: stops reading commands while the client does not read its answers, or has too many unanswered commands. */
   #regulate(): void {
     const mustPause = !this.#hasRoom || this.#unanswered >= COMMANDS_MAX;
     if (mustPause === this.#isPaused) return;
@@ -218,5 +224,5 @@ class CommandSession {
   }
 }
 
-/** The stream has sent its headers. */
+/** Does nothing for a single command, because the stream has already sent its headers. */
 function sendHeaders(): void {}

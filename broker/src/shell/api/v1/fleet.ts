@@ -1,4 +1,4 @@
-/** The service millrace.v1.Fleet, of a broker or a proxy. */
+/** The gRPC service millrace.v1.Fleet, of a broker or a proxy: shows and changes the list of the clusters that share one proxy address. */
 
 import { FleetService as definition } from '@millrace/proto/v1/fleet';
 import { status } from '../../../core/protocol/status.ts';

@@ -1,4 +1,4 @@
-/** The service millrace.v1.Records. */
+/** The gRPC service millrace.v1.Records: streams the committed records of the log to a client, as fast as the client reads them. */
 
 import { once } from 'node:events';
 import { type FollowRequest, type FollowResponse, RecordsService } from '@millrace/proto/v1/records';

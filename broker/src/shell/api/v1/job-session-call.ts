@@ -1,4 +1,8 @@
-/** Joins the sending and receiving calls of a job session into the one bidirectional call that a job stream needs. */
+/**
+ * Emulates the bidirectional call of a job stream for clients that cannot use one. Such a job session consists of sending calls, which
+ * bring the client's messages, and receiving calls (long polls), which take the gateway's. Each call has an offset, the number of messages
+ * so far in its direction, by which a lost or repeated call is detected.
+ */
 
 import { EventEmitter } from 'node:events';
 import type { ExchangeWorkRequest } from '@millrace/proto/v1/job_session';
@@ -15,7 +19,9 @@ export type ExchangeCall = ServerStreamingCall<ExchangeWorkRequest, Buffer>;
 
 /** A session without a receiving call is forgotten after this time, ms. */
 const UNATTENDED_MS_MAX = 30_000;
-/** A longer poll would not fit a timer. The keepalive of the job stream ends it sooner anyway, ms. */
+/**
+ * Longest wait of a poll, ms. It caps the client's value, which may overflow a timer. The job stream's keepalive ends a poll sooner anyway.
+ */
 const WAIT_MS_MAX = 60_000;
 /** While so many messages wait for a receiving call, nothing more is read from the client. */
 const QUEUED_MESSAGES_MAX = 1_000;
@@ -53,7 +59,8 @@ export class JobSessionCall extends EventEmitter implements DuplexCall<WorkReque
     this.#timers = timers;
     this.#forget = forget;
     this.on('error', (failure: Failure) => {
-      // The job stream gives back the jobs that are not sent, so the client must get exactly the others.
+      // On a failure, the job stream gives back every job that is not marked as sent. So drop the queued messages, which the client must
+      // not get any more, and mark those already written as sent, because the client may get them.
       this.#queued.length = 0;
       for (const outgoing of this.#leaving) this.#left(outgoing);
       this.#finish(failure);

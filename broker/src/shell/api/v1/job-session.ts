@@ -1,4 +1,7 @@
-/** The service millrace.v1.JobSession: finds or opens the session that a call belongs to. */
+/**
+ * The service millrace.v1.JobSession: a job stream for clients that cannot use bidirectional streaming. A session is a series of sending
+ * and receiving calls with one id. This file finds or opens the session that a call belongs to.
+ */
 
 import { JobSessionService } from '@millrace/proto/v1/job_session';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -11,7 +14,7 @@ import { service } from '../grpc/service.ts';
 import { type ExchangeCall, JobSessionCall } from './job-session-call.ts';
 import { JobStreamSession } from './job-stream-session.ts';
 
-/** Sessions outlive their calls, so the limits of connections do not bound them. */
+/** Most sessions of a gateway. Sessions outlive their calls, so the limits of connections do not bound them. */
 const SESSIONS_MAX = 20_000;
 const ID_CHARACTERS_MAX = 64;
 
@@ -24,7 +27,7 @@ const UNKNOWN_SESSION = refuse(
 
 interface Session {
   readonly duplex: JobSessionCall;
-  /** The access rules with which it was opened, as JSON. They may change while it has no call to end. */
+  /** The caller's access rules when the session was opened, as JSON. Each call compares them, because they may change between two calls. */
   readonly rights: string;
 }
 
@@ -36,7 +39,7 @@ class JobSessions {
 
   constructor(context: ServiceContext) {
     this.#context = context;
-    // A gateway that stops takes no new calls, so a session could not use a grace period.
+    // Sessions end at once, without a grace period: a gateway that stops takes no new calls, so they could not go on.
     const onShutdown = (): void => {
       for (const { duplex } of this.#sessions.values()) duplex.dispose(SHUTTING_DOWN);
     };

@@ -3,7 +3,7 @@ import type { CanceledJobs, CancelWatch } from '../../gateway/service/context/ca
 import type { JobSelection } from '../../gateway/service/context/job-source.ts';
 import type { SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
 
-/** Most selections that one stream watches. Beyond it, the one that was subscribed longest ago is dropped. */
+/** Most selections (job type, worker name and tenants) that one stream watches. Beyond it, the one subscribed longest ago is dropped. */
 const WATCHES_MAX = 1_024;
 
 type Deliver = SharedSubscription['deliver'];
@@ -19,7 +19,10 @@ export class JobStreamCancellations {
     this.#revoke = revoke;
   }
 
-  /** Watches the jobs of a selection. Returns `deliver`, which also revokes a job whose notice has overtaken it. */
+  /**
+   * Watches a selection for cancellations. Returns a wrapper of `deliver` that also revokes any job that was canceled just before its
+   * delivery.
+   */
   watch(selection: JobSelection, deliver: Deliver): Deliver {
     const watch = this.#watchOf(selection);
     return (source, jobs, truncated) => {

@@ -1,4 +1,8 @@
-/** Checks how a subscription wants to use the credit pool of its stream. */
+/**
+ * A worker grants credits on its job stream, one for each job that it can take. Subscriptions to job types can share one pool of credits.
+ * This file validates a subscription's settings for the pool: `share` and `priority` against the other subscriptions, `weight` (the credits
+ * that one job takes), and `limited` (whether it also needs credits of its own).
+ */
 import type { PoolMembership } from '@millrace/proto/v1/job_stream';
 import { status } from '../../../core/protocol/status.ts';
 import { CREDITS_MAX } from '../../gateway/service/context/job-source.ts';

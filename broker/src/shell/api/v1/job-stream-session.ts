@@ -1,4 +1,7 @@
-/** Serves one job stream: reads the messages of the client, and sends jobs and results. */
+/**
+ * Serves one job stream: reads the messages of the client, and sends jobs and results. A subscription has credits of its own, or joins the
+ * stream's pool, whose credits go to whichever job type has jobs.
+ */
 
 import {
   type Credit,
@@ -37,14 +40,19 @@ const POOL = 0;
 const SUBSCRIPTIONS_MAX = 256;
 /** Most unsent bytes. Above it, no jobs are requested until half of them are sent. */
 const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
-/** Above so many unsent bytes, notices of canceled jobs are dropped. The worker learns of it when it renews the lease. */
+/**
+ * Above this many unsent bytes, notices of canceled jobs are dropped. The worker then learns of a cancellation when it renews the lease.
+ */
 const NOTICE_UNSENT_BYTES_MAX = 8 * UNSENT_BYTES_MAX;
 /** Most batches of outcomes without an answer. Above it, nothing more is read from the client. */
 const BATCHES_MAX = 256;
-/** After its token has expired, a client has so long for closing its side, ms. */
+/** After its token has expired, a client has this long to close its side, ms. */
 const EXPIRY_GRACE_MS = 3_000;
 
-/** The call that has opened a job stream. Unless the protocol is `job-stream`, it is the first call of a job session. */
+/**
+ * The call that has opened a job stream. Unless the protocol is `job-stream`, it is the first call of a job session, which emulates the
+ * stream with separate sending and polling calls.
+ */
 interface Opener {
   readonly call: object;
   readonly protocol: WorkerOrigin['protocol'];
@@ -75,13 +83,19 @@ export class JobStreamSession implements SubscriptionStream {
   readonly #cancellations: JobStreamCancellations;
   /** Undefined until a subscription joins it. */
   #pool: CreditPool | undefined;
-  /** A lone outcome that waits for the end of the round. It goes before later ones, and before jobs are given back. */
+  /**
+   * A lone outcome that waits for the end of this turn of the event loop. It is submitted before later ones, and before jobs are given
+   * back.
+   */
   #held: OutcomeBatch | undefined;
   #unsentBytes = 0;
   #batches = 0;
   #paused = false;
   #isCongested = false;
-  /** The client is late with an acknowledgement, and has said nothing since. It may be frozen, and would hold the slots of limits. */
+  /**
+   * The client is late with an acknowledgement, and has sent nothing since. It gets no more jobs: if it is frozen, they would use up the
+   * concurrency limits of their types.
+   */
   #isSilent = false;
   #isExpired = false;
   #halfClosed = false;
@@ -266,8 +280,8 @@ export class JobStreamSession implements SubscriptionStream {
     this.#batches++;
     if (this.#batches >= BATCHES_MAX) this.#call.pause();
     if (this.#batches > 1 || outcomes.length > 1) return this.#settle(batch);
-    // Commands that the handler has sent as it ended come on another connection, a moment later. If the commit began now, they
-    // would wait for it and then need their own. So the event loop reads once more.
+    // Commands that the handler sent just before it ended arrive on another connection, a moment later. If this outcome's commit began now,
+    // they would wait for it and then need a second one. So let the event loop read once more, and commit them together.
     this.#held = batch;
     atEndOfRound(this.#settleHeld);
   }
@@ -316,7 +330,7 @@ export class JobStreamSession implements SubscriptionStream {
   #halfClose(): void {
     this.#settleHeld();
     this.#halfClosed = true;
-    // A client that was told to drain has read all jobs before that, and may close before it sends a delayed acknowledgement.
+    // A draining client may close before it sends a delayed acknowledgement, although it has read all jobs. So they keep their leases.
     const how = this.#isDraining && !this.isPolled ? 'ending' : 'closed';
     for (const subscription of this.#subscriptions.values()) subscription.abandon(how);
     this.#finish();
@@ -365,7 +379,9 @@ export class JobStreamSession implements SubscriptionStream {
   }
 }
 
-/** A worker that gives a job back has no room, and one that extends a lease, writes a journal or reports progress is not done. */
+/**
+ * Whether an outcome frees a slot of the worker. Giving a job back means that it has no room, and the other three leave the job running.
+ */
 function freesCredit({ giveBack, extendLease, writeJournal, reportProgress }: Outcome): boolean {
   return (giveBack ?? extendLease ?? writeJournal ?? reportProgress) === undefined;
 }
@@ -374,7 +390,10 @@ function endsLease({ extendLease, writeJournal, reportProgress }: Outcome): bool
   return (extendLease ?? reportProgress) === undefined && writeJournal?.park !== false;
 }
 
-/** One credit for each job that has ended, which is the least that it has used. A worker keeps the job of a refused outcome. */
+/**
+ * The credits that return to the pool: one for each job that has ended, the least that a job takes. A refused outcome returns none, because
+ * the worker keeps that job.
+ */
 function refillOf(outcomes: readonly Outcome[], { results }: ResultBatch, pool: CreditPool): number {
   const ended = outcomes.reduce((sum, outcome, index) => sum + (freesCredit(outcome) && results[index]?.code === status.OK ? 1 : 0), 0);
   return Math.min(ended, CREDITS_MAX - pool.open);

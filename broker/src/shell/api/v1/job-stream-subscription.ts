@@ -1,6 +1,6 @@
 /**
- * One subscription of a job stream, with its credits and the batches that the client has not
- * acknowledged yet.
+ * One subscription of a worker's job stream to a job type, with its credits (one for each job that the worker can take) and the batches of
+ * jobs that the worker has not acknowledged yet.
  */
 
 import type { ServiceContext } from '../../gateway/service/context/gateway-context.ts';
@@ -14,7 +14,9 @@ import { jobBatchMessage } from './job-stream-messages.ts';
 
 /** Time for the acknowledgement of a batch, ms. */
 const ACK_TIMEOUT_MS = 10_000;
-/** With a short lease it is this part of the lease, whose end would count against the jobs; but not less than so many ms. */
+/**
+ * With a short lease, the time is this fraction of the lease, so that it runs out before the jobs lose their leases. It has a minimum, ms.
+ */
 const ACK_LEASE_PART = 0.9;
 const ACK_TIMEOUT_MS_MIN = 1_000;
 /** Space that a message needs besides its jobs, bytes. */
@@ -31,11 +33,11 @@ interface SentBatch {
   readonly source: JobSource;
   readonly jobs: readonly LeasedJob[];
   readonly dueMs: number;
-  /** The number of its first job among the deliveries of the gateway. */
+  /** The number of its first job in the gateway's record of deliveries, which `millrace trace-job` shows. */
   readonly delivery: number;
 }
 
-/** Where the jobs of a subscription come from: its own demand, or its place in the stream's pool. */
+/** Where the jobs of a subscription come from: its own credits, or the pool of credits that the stream's subscriptions share. */
 type Demand = Pick<SharedDemand, 'open' | 'request' | 'takeBack' | 'pause' | 'resume' | 'close'>;
 
 /** The part of a session that its subscriptions use. */
@@ -43,10 +45,10 @@ export interface SubscriptionStream {
   readonly context: ServiceContext;
   /** Whether the client still receives messages. */
   readonly alive: boolean;
-  /** Whether messages wait at the gateway until the client asks for them, as in a job session. Then they can be withdrawn. */
+  /** Whether messages wait at the gateway until the client polls for them. Jobs that still wait there can be withdrawn. */
   readonly isPolled: boolean;
   send(message: Buffer, sent?: () => void): void;
-  /** The client is late with an acknowledgement. It gets no more jobs until it speaks. */
+  /** Reports that the client is late with an acknowledgement. It gets no more jobs until it sends a message. */
   overdue(): void;
   /** Ends a polled stream, because jobs that wait for a poll were given back. */
   withdraw(): void;
@@ -64,7 +66,7 @@ export class JobStreamSubscription {
   readonly #registration: Registration;
   readonly #unacknowledged: SentBatch[] = [];
   #sequence = 0;
-  /** The last batch that stays leased because it was sent. */
+  /** The last batch that has left the gateway. Batches up to it keep their leases if the stream breaks. */
   #keptSequence = 0;
   #ended = false;
   #cancelWatch: Cancel | undefined;
@@ -131,8 +133,10 @@ export class JobStreamSubscription {
   }
 
   /**
-   * Called when the stream ends. Gives back the batches that the client has certainly not started. `closed`: it has acknowledged all
-   * that it has. `broken`: it gets no further message. `ending`: it may still read all that was sent.
+   * Called when the stream ends. Gives back the batches that the client has certainly not started.
+   *
+   * `closed`: the client has acknowledged all that it got, so the rest is given back. `broken`: it gets no further message, so the unsent
+   * batches are given back. `ending`: it may still read everything, so nothing is given back.
    */
   abandon(how: 'closed' | 'broken' | 'ending'): void {
     void this.#demand.close();
@@ -189,7 +193,7 @@ export class JobStreamSubscription {
     const [oldest] = this.#unacknowledged;
     if (oldest === undefined) return;
     const { timers, clock } = this.#stream.context;
-    // The client is passed by after half of the time, so that it is before a short lease ends and frees its job.
+    // The client counts as overdue after half of the time. So it stops getting jobs before a short lease ends and its job is offered again.
     const leftMs = oldest.dueMs - clock.monotonicMs();
     const overdueInMs = leftMs - this.#ackTimeoutMs / 2;
     if (overdueInMs <= 0) this.#stream.overdue();

@@ -1,4 +1,4 @@
-/** The service millrace.v1.Journal. */
+/** The gRPC service millrace.v1.Journal, with which a worker records the durable steps, sleeps, waits and calls of a job. */
 
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { JournalService, WriteJournalResponse } from '@millrace/proto/v1/journal';

@@ -1,4 +1,7 @@
-/** The service millrace.fleet.v1.Link. It translates to the own cluster in `shell/gateway/link`. */
+/**
+ * The service millrace.fleet.v1.Link, which the brokers of other clusters in the same fleet call: to inspect this cluster, find moved keys,
+ * and deliver commands to it. `senders` checks who is calling, and `own` (in `shell/gateway/link`) acts on this cluster.
+ */
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -44,8 +47,8 @@ export function addLink(server: ServiceHost, { link }: Pick<GatewayContext, 'lin
 }
 
 /**
- * Returns the handler of a method whose request comes in pieces. `run` gets the last one, and the bytes of all. A piece that `isWhole`
- * is answered by itself, and the call goes on.
+ * Returns the handler of a method whose request is streamed in pieces. `run` gets the last piece's message and the bytes of all pieces. It
+ * runs when the client ends the call, or at a piece with `isWhole`, after which the call stays open for further requests.
  */
 function piecesHandler<Request extends { readonly piece: Buffer; readonly isWhole?: boolean }, Response>(
   run: (request: Request, bytes: Buffer) => Promise<Response | Refusal>,
@@ -74,7 +77,7 @@ function piecesHandler<Request extends { readonly piece: Buffer; readonly isWhol
       if (isRunning) return fail(refuse(status.INVALID_ARGUMENT, 'a request has come before the response to the last one'));
       length += request.piece.length;
       if (length > PIECES_BYTES_MAX) return fail(refuse(status.INVALID_ARGUMENT, `the request has more than ${PIECES_BYTES_MAX} bytes`));
-      // The transport may use the memory of a request again.
+      // Copied, because the transport may reuse the memory of a request.
       pieces.push(Buffer.from(request.piece));
       last = request;
       if (request.isWhole === true) begin(request);

@@ -20,7 +20,7 @@ export interface Method {
   deserialize(bytes: Buffer): unknown;
   serialize(message: unknown): Uint8Array;
   readonly handle: (call: unknown, respond?: unknown) => void;
-  /** See {@link GrpcServerOptions.refusalOf}. */
+  /** The overload check: returns a failure if calls of this method are refused now, before their request is decoded. */
   readonly refusal?: (() => Failure | undefined) | undefined;
 }
 

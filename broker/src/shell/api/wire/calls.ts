@@ -15,12 +15,14 @@ export interface Failure {
   readonly statusDetails?: Buffer | undefined;
 }
 
-/** With this header, a poll or a push stream asks for fenced attempts. */
+/**
+ * With this header, a poll or a push stream asks for a lease token with each job, and for an incident after this many lost leases in a row.
+ */
 export const LOST_LEASES_HEADER = 'millrace-lost-leases-max';
-/** Beside that header: the latest edition whose journals the worker can serve. */
+/** Sent with {@link LOST_LEASES_HEADER}: the newest format of step journals that the worker can replay, such as 2027. */
 export const JOURNAL_EDITION_HEADER = 'millrace-journal-edition';
 
-/** How a client says who it is. The text is not checked; the certificate is. */
+/** How a client identifies itself, and other headers that handlers need. The headers are unverified here; the certificate is verified. */
 export interface Credentials {
   /** The header `authorization`. */
   readonly authorization: string | undefined;

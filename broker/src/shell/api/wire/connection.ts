@@ -159,7 +159,7 @@ export class Connection implements CallConnection, FrameHandler {
   ended(stream: CallStream): void {
     this.#remove(stream);
     if (stream.isHalfClosed) return;
-    // Clients of Node wait for ever when a stream is reset while they send, so they may go on.
+    // Node's clients hang if a stream is reset while they send, so the client may go on sending, and its data is discarded.
     this.#abandon(stream.output.id, LATE_BYTES_MAX);
     if (stream.windowBytes < STREAM_WINDOW_BYTES) this.#grant(stream.output.id, STREAM_WINDOW_BYTES - stream.windowBytes);
   }

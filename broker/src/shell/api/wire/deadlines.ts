@@ -4,8 +4,7 @@ import type { Timers } from '../../platform/timers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 
 /**
- * Time between two looks at the open calls, ms. Clients end their calls by themselves in time, so
- * this is for those that do not, and one timer for all calls is enough.
+ * Time between two checks of the open calls, ms. Clients normally enforce their own deadlines, so one coarse timer for all calls is enough.
  */
 const STEP_MS = 250;
 

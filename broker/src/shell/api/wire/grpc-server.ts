@@ -31,8 +31,8 @@ export interface GrpcServerOptions {
   readonly timers: Timers;
   readonly log?: Logger | undefined;
   /**
-   * Returns what is asked for a call with one request: why it is refused now. It is asked when the call begins, and
-   * again before its request is read. Copying and reading a request cost more than the refusal.
+   * Returns the overload check for a method with one request. The check returns a failure if calls are refused now. It runs when a call
+   * begins and again before the request is decoded, because copying and decoding cost more than the refusal.
    */
   readonly refusalOf?: (path: string) => (() => Failure | undefined) | undefined;
   /** When responses are written to their socket. Default: after the task that has made them. */

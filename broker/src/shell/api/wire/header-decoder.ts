@@ -63,7 +63,7 @@ export class HeaderDecoder<T> {
     this.#remembered.set(key, { key, decoded });
   }
 
-  /** Clearing costs something even when there is nothing. */
+  /** Clears the cache of blocks. The size is tested first, because clearing an empty map is not free. */
   #forget(): void {
     if (this.#remembered.size > 0) this.#remembered.clear();
   }

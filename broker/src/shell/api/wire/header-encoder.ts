@@ -10,7 +10,7 @@ const staticIndex = new Map<string, number>();
 for (const [at, { name, value }] of staticFields.entries())
   for (const key of [keyOf(name, value), name]) if (!staticIndex.has(key)) staticIndex.set(key, at + 1);
 
-/** Bytes of a number at most, and of an index with the length of a text. */
+/** Most bytes of an encoded integer, such as an index or the length of a string. */
 const NUMBER_BYTES_MAX = 6;
 
 /** A field to encode. `isRepeated` puts it into the table, so that it takes one byte from then on. */

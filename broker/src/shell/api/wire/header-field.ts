@@ -4,10 +4,7 @@
 export interface HeaderField {
   readonly name: string;
   readonly value: string;
-  /**
-   * Why no request may have this field. Known from the beginning, because fields are used again in
-   * many requests.
-   */
+  /** Why no request may have this field. It is computed once, because HPACK's table reuses a field in many requests. */
   readonly fault?: string | undefined;
 }
 

@@ -10,15 +10,15 @@ export const STREAM_WINDOW_BYTES = 1024 * 1024;
 export const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024;
 /** Largest header block as it is sent, bytes. */
 export const HEADER_BLOCK_BYTES_MAX = 64 * 1024;
-/** Most bytes of one connection that wait to be sent, and that wait for the rest of a request. */
+/** Most bytes that one connection may buffer. It applies separately to unsent responses and to incomplete requests. */
 export const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 /** The same for all connections together, bytes. */
 export const SERVER_WAITING_BYTES_MAX = 512 * 1024 * 1024;
 /** Most connections. */
 export const CONNECTIONS_MAX = 10_000;
 /**
- * Most bytes that wait in the socket, bytes. Data stops far below, so these are answers to pings and
- * the like. A client that causes so many does not read.
+ * Most unsent bytes in a socket. Response data is held back far below this, so only answers to pings and the like can reach it, from a
+ * client that does not read.
  */
 export const UNSENT_BYTES_MAX = 16 * 1024 * 1024;
 /** Most streams for which late frames are ignored, because the server has ended them first. */

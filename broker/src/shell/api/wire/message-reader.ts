@@ -40,7 +40,7 @@ export class MessageReader {
 
   read(chunk: Buffer, from: number, to: number): ReadFault | undefined {
     let at = from;
-    // A message may end its call. Nobody would give back the memory for what follows it.
+    // Stop if a message has ended the call, because memory reserved after that would never be returned to the budget.
     while (at < to && !this.#isClosed) {
       const size = this.#bytes < PREFIX_BYTES ? PREFIX_BYTES : PREFIX_BYTES + this.#partial.readUInt32BE(1);
       const count = Math.min(to - at, size - this.#bytes);

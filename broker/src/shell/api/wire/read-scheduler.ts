@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '../../platform/clock.ts';
 import { Pieces, turn } from '../../platform/event-loop.ts';
 
-/** Reads that are not measured. A measurement costs one more round of the event loop. */
+/** Reads that pass before the time of a round is measured, because a measurement costs one more round of the event loop. */
 export const UNMEASURED_READS = 16;
 /** Waiting sockets that go on in one round: some milliseconds of work. */
 const RESUMED_PER_ROUND = 32;
@@ -36,7 +36,7 @@ export class ReadScheduler {
       socket.pause().unshift(Buffer.from(chunk));
       this.#wait(() => socket.resume());
     });
-    // Node would close all sockets in one round, when the machine of many workers stops.
+    // Closing is scheduled too. Otherwise Node would close all sockets in one round when a machine with many workers stops.
     socket.allowHalfOpen = true;
     socket.once('end', () => this.#wait(() => socket.end()));
   }

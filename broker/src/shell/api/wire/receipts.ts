@@ -2,9 +2,9 @@
 import { FLAG, FRAME } from './frame-types.ts';
 import type { FrameWriter } from './frame-writer.ts';
 
-/** Most pings without an answer. Clients take many more for an attack. */
+/** Most pings without an answer. Clients treat many more as an attack. */
 export const RECEIPTS_MAX = 32;
-/** The first half of the content. Other pings have 0 there. */
+/** The first four bytes of the ping's payload, which mark it as a receipt. Other pings have 0 there. */
 const MARK = 1;
 const PING_BYTES = 8;
 
@@ -18,7 +18,7 @@ export class Receipts {
     this.#writer = writer;
   }
 
-  /** Calls back when the client has read all frames so far. False: it never will, because too many receipts are awaited. */
+  /** Calls back when the client has read all frames so far. Returns false, and never calls back, if too many receipts are awaited. */
   request(read: () => void): boolean {
     if (this.#awaited.length >= RECEIPTS_MAX) return false;
     this.#awaited.push(read);

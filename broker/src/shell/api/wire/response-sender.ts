@@ -55,8 +55,8 @@ export class ResponseSender {
   end(stream: SendStream, failure: Failure | undefined, trailer: Trailer | undefined): void {
     const block = this.headers.end(failure, !stream.hasHead);
     if (trailer === undefined) return this.#block(stream.id, FLAG.endStream, block);
-    // The value is another one each time. The table and the Huffman code would take more time than its few bytes are
-    // worth, so it is a literal field without indexing (RFC 7541, section 6.2.2).
+    // The trailer's value differs each time, so HPACK's table and Huffman code would cost more time than they save. It is sent as a literal
+    // field without indexing (RFC 7541, section 6.2.2).
     const { name, value } = trailer;
     this.#writer.head(
       FRAME.headers,

@@ -89,7 +89,7 @@ export class SendQueue {
 
   /** Adds data that waits for its turn. The bytes must not change any more. */
   add(stream: SendStream, bytes: Uint8Array, sent?: Sent): void {
-    // An overflow ends all streams. Nobody would give back the memory for what follows it.
+    // An overflow ends all streams, so nothing is queued after it: that memory would never be returned to the budget.
     this.#hasOverflowed ||= !this.#budget.take(bytes.length);
     if (this.#hasOverflowed) return this.#onOverflow();
     stream.parts.push({ bytes, sent });

@@ -1,11 +1,15 @@
-/** Reads the rules for attempts from the header of a poll or a push stream. Zeebe's requests have no field for them. */
+/**
+ * Reads a worker's rules for attempts from the headers of a poll or a push stream, because Zeebe's requests have no fields for them. One
+ * header gives the number of lost leases in a row after which a job gets an incident. The other gives the edition: the newest format of
+ * step journals that the worker can replay.
+ */
 import type { AttemptRules } from '@millrace/proto/v1/job_stream';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { type Refusal, refuse } from '../../gateway/service/requests/refusal.ts';
 import { type Credentials, JOURNAL_EDITION_HEADER, LOST_LEASES_HEADER } from '../wire/calls.ts';
 
-/** The field of the job stream has 32 bits. */
+/** The largest value. It is that of the job stream's field for the same setting, which has 32 bits. */
 const LOST_LEASES_MAX = 2 ** 32 - 1;
 
 /** Undefined: the call has no such header. */
@@ -18,7 +22,7 @@ export function attemptRulesOf(call: object): AttemptRules | Refusal | undefined
     : refuse(status.INVALID_ARGUMENT, `the header ${JOURNAL_EDITION_HEADER} is not valid: send the year of an edition`);
 }
 
-/** The same for the value of the header about lost leases. */
+/** Parses the value of the header about lost leases alone. Undefined if the header is missing. */
 export function attemptRulesFrom(text: string | undefined): AttemptRules | Refusal | undefined {
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) <= LOST_LEASES_MAX) return { lostLeasesMax: Number(text) };

@@ -21,7 +21,7 @@ const creationBytes = (response: CreateProcessInstanceResponse): Buffer => encod
  */
 export const gatewayService = {
   ...GatewayService,
-  // The published service lacks this method of 8.10, so that its implementations keep compiling.
+  // This method of Zeebe 8.10 is missing from our published service definition, so that existing implementations of it keep compiling.
   updateJobPriority: {
     path: '/gateway_protocol.Gateway/UpdateJobPriority',
     requestStream: false as const,

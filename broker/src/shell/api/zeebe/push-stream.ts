@@ -47,7 +47,7 @@ export class PushStream {
       refused: (refusal) => this.#fail(refusal),
     });
     this.#watch = new ReceiptWatch(context.timers, subscription.timeoutMs, this.#demand);
-    // The window says nothing about how many jobs the worker can take.
+    // Free slots are reported as unknown: the push window says nothing about how many jobs the worker can take.
     const origin = { protocol: 'push', userAgent: userAgentOf(call) } as const;
     this.#registration = context.workers.register(origin, subscription, { freeSlots: () => undefined });
   }

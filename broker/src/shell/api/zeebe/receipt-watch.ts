@@ -1,7 +1,10 @@
-/** Notices that the client of a push stream has stopped reading. A frozen one would hold the slots of limits, lease after lease. */
+/**
+ * Pauses the jobs of a push stream when its client stops reading. A receipt is the client's answer to an HTTP/2 ping that is sent after
+ * jobs. Without this, a frozen client would get job after job, and use up the concurrency limits of their types.
+ */
 import { type Cancel, scheduleAnswerTimeout, type Timers } from '../../platform/timers.ts';
 
-/** A client that sends no receipt for so long is silent, ms. With a short lease it is a quarter of that, so it is noticed in time. */
+/** A client that sends no receipt for this long is silent, ms. With a short lease, the limit is a quarter of the lease. */
 const SILENCE_MS_MAX = 1_000;
 
 export class ReceiptWatch {

@@ -1,4 +1,7 @@
-/** What the holder of a lease token writes before the outcome of its job: steps, checkpoints and progress. */
+/**
+ * REST operations with which a worker writes during a job's attempt, proving its lease with the lease token: entries of the journal (the
+ * record of its durable steps, sleeps, waits and calls), checkpoints, progress and output. An entry has settled when it has a result.
+ */
 import { type JournalEntry, NewEntry } from '@millrace/proto/v1/journal';
 import { LogLevel } from '@millrace/proto/v1/progress';
 import { LOG_LEVELS } from '../../../../core/protocol/values/job-progress.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the filter of a batch operation. In a search, an empty part means "not asked". Here it would change
- * everything when a program has found nothing to change, so it is refused.
+ * Reads the filter of a batch operation. A search ignores an empty condition. Here that would select everything, for example when a program
+ * passes an empty list of keys, so an empty condition is refused.
  */
 import { isObject } from '../../../downstream/read-model/queries/conditions.ts';
 import { oversizedFilter } from '../../../downstream/read-model/queries/limits.ts';
@@ -17,7 +17,10 @@ const PADS_LISTS = /\bcamunda-client-java\//;
 /** Conditions that leave nearly everything selected. */
 const BROAD_FIELDS: ReadonlySet<string> = new Set(['state', 'tenantId']);
 
-/** Throws a RequestError if the filter, or any part of it, is empty. `isCamundas`: clients of that API write null for what is not set. */
+/**
+ * Throws a RequestError if the filter, or any part of it, is empty. `isCamundas`: the request is for Camunda's API, whose clients write
+ * null for what is not set.
+ */
 export function batchFilter<C extends 'processInstances' | 'incidents'>(
   json: string,
   request: Pick<RestRequest, 'header'>,
@@ -37,8 +40,8 @@ export function batchFilter<C extends 'processInstances' | 'incidents'>(
 }
 
 /**
- * Leaves out the members that a serializer has written as null because they are not set. They stay, and are refused, where a
- * program may have found no value: beside broad conditions only, or as the only null if it stands for a key.
+ * Drops the members that a serializer has written as null because they are not set. The nulls stay, and are refused later, where they may
+ * be a value that the program failed to find: if only broad conditions remain, or if the only null is a key.
  */
 function withoutUnset(filter: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const unset = Object.keys(filter).filter((name) => filter[name] === null);

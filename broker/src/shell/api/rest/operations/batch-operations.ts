@@ -1,4 +1,7 @@
-/** Actions with many items: one call chooses them, and the broker then works on them. */
+/**
+ * REST operations for batch operations, such as cancelling all instances that match a filter. One call selects the items from the history,
+ * and the broker then works through them in the background.
+ */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -35,7 +38,7 @@ interface Wanted extends BatchAction {
   readonly choice: Choice;
 }
 
-/** Returns the items that the caller may change. They are fixed from now on. */
+/** Selects the items that the caller may change. The selection is final: items that match later are not added. */
 async function itemsOf(
   { type, plan, choice }: Wanted,
   name: OperationName,
@@ -44,7 +47,7 @@ async function itemsOf(
 ): Promise<ChosenItems> {
   const scope = accepted(batchScope(type, operations[name], request.caller));
   const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
-  // An instance that has moved has a history at each of its places.
+  // An instance that has moved has history under each of its keys, and a deletion must find all of them.
   const oldKeys = type === 'DELETE_PROCESS_INSTANCE' ? 'both' : 'followed';
   const find = (chosen: Choice, within: typeof scope): Promise<ChosenItems> =>
     read(
@@ -59,12 +62,12 @@ async function itemsOf(
     await read(request, context, (readModel, options) => unlessUnsealed(readModel, items, variables, { ...options, ...scope }));
   const { caller } = request;
   if (items.length > 0 || scope.visible === undefined || caller?.grant(operations.getProcessInstance).refusal !== undefined) return items;
-  // An empty operation would hide that the items which the caller sees stay as they are.
+  // Nothing may be changed. If the caller can read a matching item, report the missing permission rather than start an empty operation.
   const [seen] = await find({ ...choice, limit: 1 }, scopeOf(operations.getProcessInstance, caller));
   return accepted((seen && refusalOfScope(operations[name], caller, seen.tenantId, seen.processDefinitionId)) ?? items);
 }
 
-/** Returns the options of a query that asks only the source of a move. Throws if the move cannot begin. */
+/** For a move between clusters: the query options that restrict the search to the source cluster. Throws if the move cannot begin. */
 async function sourceOf(plan: BatchPlan, request: RestRequest, { gateway: { fleet, cluster } }: HistoryContext) {
   const clusters = fleet && accepted(await fleet.listClusters({ localOnly: false }, requesterOf(request)));
   return { partitions: accepted(sourcePartitions(plan, clusters, cluster.clusterId)), isPartial: false };
@@ -108,7 +111,7 @@ const RESOLVE_ALL = 'resolveProcessInstanceIncidents';
 const filter = { filter: document, operationReference };
 const mappingInstructions = list(object({ sourceElementId: text, targetElementId: text }));
 
-/** Stops an operation that the caller may change, or goes on with it. */
+/** Cancels, suspends or resumes a batch operation, if the caller may change it. */
 export async function changeBatch(
   wanted: Omit<BatchChange, 'find'>,
   name: OperationName,
@@ -120,7 +123,7 @@ export async function changeBatch(
   return accepted(await context.gateway.repairs.changeBatch({ ...wanted, find }, requesterOf(request)));
 }
 
-/** Describes a call that stops an operation, or goes on with it. */
+/** Describes a call that cancels, suspends or resumes a batch operation. */
 function change(described: Described, state: BatchControl): Operation {
   return {
     ...described,
@@ -179,7 +182,7 @@ export const batchOperations: readonly Operation[] = [
     run: async (request, _body, context) => {
       const named = BigInt(request.path['processInstanceKey'] ?? 0);
       const found = await changeableInstance(named, operations[RESOLVE_ALL], context.gateway, requesterOf(request));
-      // The history that had the key may be gone, while its instance runs elsewhere.
+      // The key's partition may be gone while the instance has moved elsewhere, so look it up in the history, following moves.
       const isAbsent = isProblem(found) && (found.code === status.NOT_FOUND || found.code === status.INVALID_ARGUMENT);
       if (isAbsent) await asker(request, context, 'followed').get('processInstances', String(named));
       else accepted(found);
@@ -270,9 +273,9 @@ const ownBody = object({
   type: enumValue(BATCH_OPERATION_TYPES),
   instances: optional(document),
   incidents: optional(document),
-  /** Exactly these. */
+  /** Selects exactly these incidents, in place of a filter. */
   incidentKeys: optional(list(key)),
-  /** Only the first ones. */
+  /** Most items; the first ones that match are taken. */
   limit: optional(integer),
   plan: optional(
     object({
@@ -296,7 +299,7 @@ const ownBody = object({
   withKeys: optional(flag),
 });
 
-/** Ours: chooses incidents, too, sets variables, and says beforehand how many items there are. */
+/** Millrace's own call. Unlike Camunda's, it can also select incidents, set variables, and preview the number of items. */
 export const ownBatchOperations: readonly Operation[] = [
   {
     id: 'createBatchOperation',
@@ -312,7 +315,7 @@ export const ownBatchOperations: readonly Operation[] = [
   },
 ];
 
-/** A preview of no more items lists their keys, so that the caller can confirm exactly these. */
+/** A preview lists its keys only up to this many items. With the keys, the caller can then act on exactly those items. */
 const PREVIEW_KEYS_MAX = 5_000;
 
 /** Begins the operation that a JSON body describes. A preview has no record. */

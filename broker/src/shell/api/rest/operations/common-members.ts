@@ -11,5 +11,5 @@ export function referenceOf(body: { readonly operationReference?: number | undef
   return body.operationReference === undefined ? {} : { operationReference: BigInt(body.operationReference) };
 }
 
-/** Ours. False turns off a check of a migration. */
+/** Members that only Millrace has. `false` turns off that check of a migration. */
 export const migrationChecks = { checkJoins: optional(flag), checkCompensation: optional(flag) };

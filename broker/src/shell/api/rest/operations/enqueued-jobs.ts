@@ -1,4 +1,4 @@
-/** Enqueues jobs, and waits for the results of instances. */
+/** REST operations that enqueue jobs, and wait for the results of instances. An enqueued job needs no deployment, and is called a run. */
 import { type EnqueueJobRequest, type IfExists, ResultState } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { plainResult } from '../../../../core/protocol/run-result.ts';
@@ -20,7 +20,7 @@ const STATES = ['RUNNING', 'COMPLETED', 'CANCELED', 'INCIDENT', 'FAILED'] as con
 /** In the order of `IfExists`. */
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'] as const;
 
-/** 50 years. Every present time in ms since the epoch is above this. */
+/** Longest delay: 50 years. A timestamp in ms since the epoch is larger, so one that is passed as a delay by mistake is refused. */
 const DELAY_MS_MAX = 50 * 365.25 * 86_400_000;
 
 const number = optional(integer);

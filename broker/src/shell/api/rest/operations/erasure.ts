@@ -1,4 +1,7 @@
-/** Erases the instances, messages and schedules of one customer, step by step. */
+/**
+ * REST operations that erase the instances, messages and schedules of one customer. The client repeats the first until it is done, and then
+ * passes its receipt (log positions) to the second, which checks that the brokers have rewritten their history files.
+ */
 import { PURGE_START_MS_MAX } from '../../../../core/engine/state/erasures.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { eraseStep, type Findings, findErasable } from '../../../gateway/service/erasure/erase.ts';
@@ -13,7 +16,7 @@ import { type Operation, readBody, requesterOf, writeJson } from '../operation.t
 import { anything, flag, integer, key, list, nullable, object, optional, text } from '../shape.ts';
 import { withUniqueMembers } from '../unique-members.ts';
 
-/** With five minutes for the purge itself, in milliseconds. */
+/** How long erased data may stay in the log, in milliseconds: until the purge of the log begins, and five minutes for the purge itself. */
 const LOG_KEPT_MS = PURGE_START_MS_MAX + 5 * 60_000;
 
 const stepBody = object({
@@ -88,7 +91,7 @@ function findingsOf({
       logKeptMs: LOG_KEPT_MS,
       hasPostgres,
       hasArchive: archiveKeptMs !== 0n,
-      // A base that is taken before the purge may have the data.
+      // A full backup that is taken before the log is purged may still have the data, so that time is added.
       archiveKeptMs: archiveKeptMs > 0n ? Number(archiveKeptMs) + LOG_KEPT_MS : null,
       exporters,
     },

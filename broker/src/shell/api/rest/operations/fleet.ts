@@ -1,4 +1,7 @@
-/** The list of the clusters behind a proxy. Each operation is one method of the service `millrace.v1.Fleet`. */
+/**
+ * REST operations that show and change the fleet: the list of the clusters behind a proxy. Each is one method of the gRPC service
+ * `millrace.v1.Fleet`. The home is the cluster that takes deployments and changes the list. A foreign one speaks only Zeebe's protocol.
+ */
 import { type ClusterReport, type ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { CLUSTERS_MAX } from '../../../../core/protocol/fleet-list.ts';
 import { listOfMessage } from '../../../gateway/fleet/fleet-list.ts';
@@ -121,7 +124,7 @@ const small: Shape<number> = {
 const NOTHING = object({});
 const loss = object({ abandonArchive: optional(flag) });
 
-/** A header, because a body would turn the status 204 into 200. */
+/** Returns warnings in a header, because a body would turn the status 204 into 200. */
 function warned(warnings: readonly string[]): { readonly headers: Readonly<Record<string, string>> } {
   return { headers: warnings.length === 0 ? {} : { 'millrace-warning': warnings.join(' ') } };
 }

@@ -38,8 +38,7 @@ const activationBody = object({
 });
 
 /**
- * An answer with so many characters gets no more jobs: it is one text in memory until it is complete. Those that are
- * left come with the next request.
+ * An answer stops taking jobs at this many characters, because it is built as one string in memory. The rest come with the next request.
  */
 const ANSWER_LENGTH_MAX = 16 * 1024 * 1024;
 
@@ -80,7 +79,7 @@ const activatedJob = object({
   businessId: nullable(text),
   priority: integer,
   jobLeaseToken: nullable(text),
-  /** Ours. */
+  /** Only Millrace has this member: the job's idempotency key. */
   jobId: text,
 });
 
@@ -179,7 +178,7 @@ function writeJob(value: JobDetails): string {
     listenerEventType: LISTENER_EVENT_TYPES[Number(value.listenerEventType)],
     userTask: value.userTask === undefined ? null : userTaskOf(value.userTask),
     tags: value.tags,
-    // The engine does not know them when it activates a job.
+    // The engine does not know the root instance and the business id when it activates a job.
     rootProcessInstanceKey: null,
     businessId: null,
     physicalTenantId: 'default',
@@ -239,7 +238,7 @@ export function listOf(values: readonly string[] | undefined): { values: string[
   return values === undefined ? undefined : { values: [...values] };
 }
 
-/** The contract has 32 bits for it. */
+/** Refuses a priority that does not fit the 32 bits of the protobuf field. */
 function checkedPriority(priority: number | undefined): number | undefined {
   if (priority === undefined || (priority | 0) === priority) return priority;
   throw invalidRequest(`'changeset.priority' is ${priority}: use a number from ${-(2 ** 31)} to ${2 ** 31 - 1}`);

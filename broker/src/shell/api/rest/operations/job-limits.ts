@@ -1,4 +1,7 @@
-/** Sets, removes and lists the limits of job types. A job type can be any text, so it is in no path. */
+/**
+ * REST operations that set, remove and list the concurrency and rate limits of job types. A job type can be any string, so it is passed in
+ * the body or the query, never in the path.
+ */
 
 import { removeJobLimit, setJobLimit } from '../../../gateway/service/commands/job-limit-commands.ts';
 import { listJobLimits } from '../../../gateway/service/queries/list-job-limits.ts';
@@ -17,7 +20,7 @@ const limitUse = object({
 });
 const count = optional(integer);
 
-/** A proxy sends 32 bits. What does not fit must stay out of range. */
+/** Clamps to the 32 bits that a proxy forwards, so that an invalid number stays invalid instead of wrapping around. */
 const int32 = (value: number): number => Math.max(-1, Math.min(value, 2 ** 31 - 1));
 
 export const jobLimitOperations: readonly Operation[] = [

@@ -1,4 +1,7 @@
-/** Tells `millrace sweep` which objects of the codec are needed. */
+/**
+ * Tells `millrace sweep` which offloaded payloads are still referenced, so that it can delete the others. The SDKs' payload codec stores
+ * large values as objects outside the broker, and leaves their ids in variables.
+ */
 import { status } from '../../../../core/protocol/status.ts';
 import { partialViewDenial } from '../../../gateway/service/queries/referenced-objects.ts';
 import { refuse } from '../../../gateway/service/requests/refusal.ts';

@@ -1,4 +1,7 @@
-/** The options for the end of a run, which enqueued jobs and schedules share. */
+/**
+ * Converts the options for the end of a run (an enqueued or scheduled job) between JSON and protobuf: what happens after its last attempt,
+ * and how long the history keeps it. `edition` is the format of a run, which is always the current one here.
+ */
 import type { JobOptions } from '@millrace/proto/v1/jobs';
 import { EDITION } from '../../../../core/protocol/values/job-options.ts';
 import { enumValue, integer, optional } from '../shape.ts';
@@ -11,7 +14,7 @@ export const endMembers = {
 
 type EndMembers = { readonly [Name in keyof typeof endMembers]: ReturnType<(typeof endMembers)[Name]['read']> };
 
-/** The end is always explicit, because the wire takes an absent one for an incident. */
+/** Always sets `failWhenExhausted`: the default here is to fail the run, whereas an absent protobuf field means an incident. */
 export function endToWire({ onExhausted, keepCompletedMs, keepFailedMs }: EndMembers): Omit<JobOptions, 'priority'> {
   const [completed, failed] = [keepCompletedMs, keepFailedMs].map((ms) => (ms === undefined ? undefined : BigInt(ms)));
   const end = { failWhenExhausted: onExhausted !== 'incident', endIsDefault: onExhausted === undefined };

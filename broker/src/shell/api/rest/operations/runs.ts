@@ -1,4 +1,7 @@
-/** Runs. An id can be any text, so it is in no path. */
+/**
+ * REST operations that read, watch, cancel, retry and delete runs. A run is one enqueued or scheduled job. Its id can be any string, so it
+ * is passed in the body or the query, never in the path.
+ */
 
 import type {
   CancelRunsRequest,
@@ -31,7 +34,7 @@ import { requestOf, startMembers } from './enqueued-jobs.ts';
 
 const STATES = RUN_STATES.map((state) => state.toLowerCase());
 const KINDS = ['state', 'progress', 'output', 'discard'];
-/** The conditions beside those of `filter`. */
+/** The members of a body that narrow which runs are changed. */
 const NARROWING: ReadonlySet<string> = new Set(['filter', 'keys', 'errorHashCode', 'ifStates']);
 
 const [someText, someInteger, someDate] = [optional(text), optional(integer), optional(date)];

@@ -1,4 +1,7 @@
-/** Schedules. An id can be any text, so it is in no path. */
+/**
+ * REST operations for schedules, which start a job or a process (a run) at set times. A schedule's id can be any string, so it is passed in
+ * the body or the query, never in the path.
+ */
 import type { Schedule, ScheduleMissed, ScheduleOverlap } from '@millrace/proto/v1/schedules';
 import { listSchedules } from '../../../gateway/service/schedules/list-schedules.ts';
 import * as commands from '../../../gateway/service/schedules/schedule-commands.ts';
@@ -7,7 +10,9 @@ import { command, JsonText, type Operation, readBody, requesterOf, runRpc, write
 import { date, document, enumValue, flag, integer, key, list, object, optional, text } from '../shape.ts';
 import { endMembers, endToWire, jobOptionsToJson } from './run-options.ts';
 
-/** In the order of the contract. Its enums for settings begin with a value for the default. */
+/**
+ * In the order of the protobuf enums. Those for `overlap` and `missed` begin with a value for the default, so their index is one higher.
+ */
 const OVERLAPS = ['skip', 'allow', 'queue', 'replace', 'auto'] as const;
 const MISSED = ['once', 'skip', 'all'] as const;
 const STATES = ['unknown', 'running', 'incident', 'completed', 'canceled', 'notStarted'] as const;
@@ -57,7 +62,7 @@ const bigOf = (number: number | undefined): bigint | undefined => (number === un
 const isDay = (time: string | undefined): boolean => time?.length === 'YYYY-MM-DD'.length;
 const firstMsOf = (time: string): bigint => BigInt(Date.parse(time));
 const lastMsOf = (time: string): bigint => firstMsOf(isDay(time) ? `${time}T23:59:59.999Z` : time);
-/** A proxy sends 32 bits. */
+/** Clamps to the 32 bits that a proxy forwards, so that a large number does not wrap around. */
 const int32 = (value: number): number => Math.max(-(2 ** 31), Math.min(value, 2 ** 31 - 1));
 
 function nameOf({ id, tenantId = '' }: { readonly id: string; readonly tenantId: string | undefined }): { id: string; tenantId: string } {
@@ -160,7 +165,7 @@ export const scheduleOperations: readonly Operation[] = [
       const options = { attempts: attempts && int32(attempts), backoffFromMs: bigOf(backoffFromMs), backoffToMs: bigOf(backoffToMs) };
       const { jobType = '', onExhausted, keepCompletedMs, keepFailedMs } = body;
       const firstOption = attempts ?? backoffFromMs ?? backoffToMs ?? priority ?? onExhausted ?? keepCompletedMs ?? keepFailedMs;
-      // The gateway refuses the options of a job for a process.
+      // Job options are sent only for a job, or if the caller has set one. The gateway refuses them for a process.
       const hasOptions = jobType !== '' || firstOption !== undefined;
       const given = {
         jobType,

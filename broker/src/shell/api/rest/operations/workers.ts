@@ -1,4 +1,7 @@
-/** Lists workers, and counts the backlog of job types. A job type can be any text, so it is in no path. */
+/**
+ * REST operations that list workers, count the backlog of job types, and show a job's deliveries. A job type can be any string, so it is a
+ * query parameter, never part of the path.
+ */
 import { getJobBacklog } from '../../../gateway/service/workers/job-backlog.ts';
 import { accepted } from '../../http/problem-document.ts';
 import { type Operation, requesterOf, writeJson } from '../operation.ts';

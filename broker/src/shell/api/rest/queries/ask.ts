@@ -1,4 +1,7 @@
-/** Asks the read model for requests: reads filter, sorting and page, and writes pages of items. */
+/**
+ * Runs the queries of REST requests against the read model (the history): reads filter, sorting and page, and writes pages of items. An
+ * instance that moves to another partition or cluster gets new keys, and by default a query with an old key follows it.
+ */
 
 import { withoutCredentials } from '@millrace/proto/redaction';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
@@ -22,7 +25,7 @@ import { newerMembers, withNewerMembers } from './newer-members.ts';
 export const AFTER_HEADER = 'millrace-after';
 /** Header of a query to a proxy: with `true`, it is answered without the clusters that cannot be asked. */
 const PARTIAL_HEADER = 'millrace-partial';
-/** Header of a query: with `false`, its keys mean only the items that have them, also if these have moved. */
+/** Header of a query: with `false`, its keys are taken literally, and are not followed to where their items have moved. */
 const FOLLOW_HEADER = 'millrace-follow-moves';
 const CSV = 'text/csv';
 /** Items of a CSV answer if the request has no limit. */
@@ -53,8 +56,7 @@ export interface Asker {
 export type OldKeys = 'followed' | 'literal' | 'both';
 
 /**
- * Longest wait for the earlier commands of the same connection, ms. Then the answer comes without
- * them, because nobody asked to wait.
+ * Longest wait for the earlier commands of the same connection, ms. After it, the query is answered anyway: the client did not ask to wait.
  */
 const OWN_WRITES_WAIT_MS = 1_000;
 
@@ -71,8 +73,8 @@ export async function ask<T extends Freshness>(
 }
 
 /**
- * Reads from the read model, and throws a RequestError if there is no answer. The answer contains the
- * positions that the request names, or else what was written on the same connection before.
+ * Reads from the read model, and throws a RequestError if there is no answer. It first waits until the read model has the log positions
+ * that the request names, or else the earlier commands of the same connection.
  */
 export async function read<T extends object>(
   request: RestRequest,
@@ -125,7 +127,7 @@ export function asker(request: RestRequest, context: HistoryContext, oldKeys?: O
   };
 }
 
-/** The history keeps the failure of a step as it was thrown, because a retry hands it to the handler again. */
+/** Masks credentials in a journal entry. The history keeps a step's failure unmasked, because a retry passes it to the handler again. */
 function withRedactedFailure<Entry extends object>(entry: Entry): Entry {
   const { failureMessage, value } = entry as Pick<Item<'journalEntries'>, 'failureMessage' | 'value'>;
   return {
@@ -189,7 +191,7 @@ function writePage<C extends CollectionName>(
   return writeJson({ items, page: { totalItems, hasMoreTotalItems, startCursor, endCursor } });
 }
 
-/** Members of ours in Camunda's answers. They are left out while they are null or false. */
+/** Members that Millrace adds to Camunda's answers. They are left out while they are null or false. */
 const OPTIONAL: ReadonlySet<string> = new Set(['movedToKey', 'movedFromKey', 'isSuspended']);
 
 /** Leaves only the named members. */
@@ -198,7 +200,7 @@ export function projected(item: object, names: readonly string[]): Members {
   return Object.fromEntries(names.filter((name) => !OPTIONAL.has(name) || members[name]).map((name) => [name, members[name] ?? null]));
 }
 
-/** The result of a run is in one of its variables, and in the journal entry of the call that has started it. */
+/** Removes the SDKs' type marker from an enqueued job's result, which is in a variable and in the journal entry of the calling job. */
 function withPlainResult(item: Members): Members {
   const { name, kind, value } = item;
   return typeof value === 'string' && (name === RESULT_VARIABLE || kind === 'CALL') ? { ...item, value: plainResult(value) } : item;
@@ -233,14 +235,14 @@ export function searchOf<C extends CollectionName>(body: Members, asksCsv = fals
       return { field, order: order ?? undefined };
     }),
     page: { from: page['from'] ?? undefined, after: page['after'] ?? undefined, before: page['before'] ?? undefined, limit },
-    // Who names no size cannot take a short page for the last one.
+    // A page may be cut short only if the client has set no limit. With a limit, it would take a short page for the last one.
     mayShorten: limit === undefined && (page['from'] ?? 0) === 0,
   } as unknown as Search<C>;
 }
 
 /** A string, or a number. */
 const SCALARS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-/** What a number has that a double may not hold. */
+/** Matches numbers that a double may not hold exactly: 16 digits or more, or an exponent of three digits. */
 const INEXACT = /[\d.]{16}|\d[eE][+-]?\d{3}/;
 
 /** Reads a JSON object. An absent body is an empty one. Long numbers, such as keys, become texts to keep their digits. */

@@ -1,4 +1,8 @@
-/** Finds the keys in a filter that a move can change, and puts the later keys in their place. */
+/**
+ * Rewrites search filters for instances that have moved. A move takes a running instance from a source partition or cluster to a target,
+ * and gives the instance and its open items (elements, jobs, incidents and so on) new keys. The source's history shows those items as
+ * ended. This file finds the keys in a filter that a move can change, replaces them with the later keys, and hides the ended copies.
+ */
 import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import { isObject, type LooseFilter } from '../../../downstream/read-model/queries/conditions.ts';
 
@@ -17,7 +21,7 @@ export type Movable = keyof typeof OWN_KEYS;
 const INSTANCE = ['processInstances'] as const;
 const SCOPE = ['processInstances', 'elementInstances'] as const;
 
-/** What the key in a field can belong to. */
+/** For each field with a key, the collections whose items that key can identify. */
 const OWNERS: ReadonlyMap<string, readonly Movable[]> = new Map<string, readonly Movable[]>([
   ...Object.entries(OWN_KEYS).map(([collection, field]) => [field, [collection as Movable]] as const),
   ['subscriptionKey', ['messageSubscriptions']],
@@ -60,7 +64,9 @@ export interface Following {
 
 const KEY = /^[1-9]\d{15,18}$/;
 
-/** Returns the keys that a filter compares for equality. There are none if it asks about moves itself. Its size was checked. */
+/**
+ * Returns the keys that a filter compares for equality, or none if it asks about moves itself. The caller has checked the filter's size.
+ */
 export function keysIn(filter: unknown): readonly NamedKey[] {
   const conditions = conditionsOf(filter);
   if (conditions.some(([field]) => field === 'movedToKey' || field === 'movedFromKey')) return [];
@@ -87,7 +93,7 @@ function operatorsOf(condition: unknown): LooseFilter {
   return isObject(condition) ? condition : { $eq: condition };
 }
 
-/** Returns a valid filter with the later keys. It selects what had ended before a move at the source, and all else at the target. */
+/** Rewrites a valid filter with the later keys. It selects items that ended before a move at the source, and all others at the target. */
 export function withLaterKeys(filter: LooseFilter, following: Following): LooseFilter {
   const result: Record<string, unknown> = {};
   const further: LooseFilter[] = [];
@@ -123,7 +129,7 @@ function selection(field: string, values: readonly unknown[], filter: LooseFilte
   const trails = values.map((value) => trailOfValue(value, following));
   const [all, present] = [trails.flatMap(({ keys }) => keys), trails.map(({ keys }) => keys.at(-1))];
   if (keepsEnded) return { keys: all };
-  // Only its scope says whether a variable has moved.
+  // A variable shows no end, so only its scope tells whether it has moved. Unless the filter names one, only present keys are searched.
   const hasScope = field !== 'scopeKey' && (filter['scopeKey'] !== undefined || filter['variableKey'] !== undefined);
   if (OWN_KEYS[collection as Movable] === field || (collection === 'variables' && !hasScope)) return { keys: present };
   if (collection === 'processInstances') return { keys: all, unended: { movedToKey: { $exists: false } } };

@@ -1,6 +1,8 @@
 /**
- * The histories that one query reads when it follows moves. A proxy has those of all clusters. A broker has its own, and asks
- * another cluster as a proxy does once a key leads there, so the rules of both apply to the caller.
+ * Chooses the histories that one query reads when it follows instances that have moved to another partition or cluster, and got new keys
+ * there. A proxy reads the histories of all clusters anyway. A broker reads its own, and once a key leads to another cluster, it asks that
+ * cluster as a proxy would, so the access rules of both apply. A history lags its log, so queries also wait until the target's history has
+ * the arrival of the instance.
  */
 import { clusterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -23,7 +25,7 @@ export class MovedHistories {
   readonly #own: ReadModel;
   readonly #context: HistoryContext;
   readonly #abroad = new Map<number, Channel>();
-  /** By partition: a position behind the arrivals that queries rely on. */
+  /** By partition: a log position after the arrival of the moved instances. Queries wait until the history has reached it. */
   readonly #arrivals = new Map<number, PositionToken>();
 
   constructor(own: ReadModel, context: HistoryContext) {
@@ -44,7 +46,7 @@ export class MovedHistories {
     return positions.find((position): position is Refusal => isProblem<Refusal>(position) && !isGone(position));
   }
 
-  /** An answer can have keys of other clusters, with which a program asks on. Adds those of these clusters that respond. */
+  /** Adds the other clusters that have issued these keys, if they respond. A client may have got such keys from an earlier answer. */
   async includeIssuers(keys: readonly string[]): Promise<void> {
     const ofEachCluster = new Map(keys.map((key) => [clusterOfKey(BigInt(key)), BigInt(key)]));
     for (const [id, key] of ofEachCluster)
@@ -65,7 +67,7 @@ export class MovedHistories {
     return { ...options, after: [...new Map(tokens.map((token) => [token.partitionId, token])).values()] };
   }
 
-  /** `wanted`: other clusters than that of a broker add only the items that match this, too. */
+  /** The read model over all included histories. `wanted` is a further filter that applies only to the other clusters. */
   readModel(wanted?: LooseFilter): ReadModel {
     if (!this.isAbroad || !(this.#own instanceof MergedReadModel)) return this.#own;
     const { source } = this.#own;

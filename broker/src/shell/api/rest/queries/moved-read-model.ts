@@ -1,4 +1,8 @@
-/** A read model for one request that follows keys through moves, so that a program does not take a move for a cancellation. */
+/**
+ * A read model (the queryable history) for one request, which follows instances that have moved to another partition or cluster. A move
+ * gives an instance and its items new keys, and ends them in the source's history, which a program could take for a cancellation. So each
+ * query runs as given first. If a key in it has moved, it is repeated with the key's trail: the keys that the item has had since.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import { isObject, type LooseFilter } from '../../../downstream/read-model/queries/conditions.ts';
@@ -33,7 +37,7 @@ const FILTERED: { readonly [S in keyof Statistics]?: CollectionName } = {
 
 type Counts<S extends keyof Statistics> = Freshness & { readonly items: readonly Statistics[S]['item'][] };
 
-/** What the repetition of a query knows. */
+/** What a repeated query works with: the histories to read, the trails found so far, and the keys that the filter names. */
 interface Followed {
   readonly histories: MovedHistories;
   readonly trails: MovedTrails;
@@ -55,7 +59,7 @@ export class MovedReadModel implements ReadModel {
 
   async search<C extends CollectionName>(collection: C, search: Search<C>, options: QueryOptions = {}): Promise<Page<C> | QueryProblem> {
     return await this.#follow(await this.#plain.search(collection, search, options), search.filter, options, (followed) => {
-      // At its own address, a cluster goes on listing the instances that have left it.
+      // A broker that is asked directly goes on listing the instances that have left its cluster.
       const keepsEnded = this.#keepsEnded || (collection === 'processInstances' && followed.histories.isAbroad);
       const { readModel, filter } = rewritten(collection, search.filter, followed, keepsEnded);
       return readModel.search(collection, { ...search, filter: filter as Filter<C> }, followed.options);
@@ -68,10 +72,10 @@ export class MovedReadModel implements ReadModel {
     if (first.item !== undefined && !mayHaveLeft(collection as Movable, first.item)) return first;
     const read = ({ histories, trails, options: later }: Followed): Promise<Found<C> | QueryProblem> =>
       histories.readModel().get(collection, trails.present(key), later);
-    // A read needs only the present key, so it does not search the places between.
+    // A `get` needs only the present key, so the keys in between are not looked up.
     const found = await this.#follow(first, { [OWN_KEYS[collection as Movable]]: key }, options, read, false);
     if (!isProblem<QueryProblem>(found)) return found.item === undefined ? first : found;
-    // A broker can at least say where the instance has gone.
+    // If the target cannot be asked, a broker returns the old item, whose `movedToKey` says where the instance has gone.
     const isBroker = this.#context.otherClusters !== undefined;
     return isBroker && collection === 'processInstances' && first.item !== undefined && found.kind !== 'timeout' ? first : found;
   }
@@ -109,7 +113,10 @@ export class MovedReadModel implements ReadModel {
     return this.#plain.onChange(listener);
   }
 
-  /** An answer holds if no key of its filter has moved by the time after it. The first one has checked the filter. */
+  /**
+   * Repeats a query with `again` until no key of its filter has moved since the answer. `first` is the answer to the query as given, which
+   * has validated the filter. `withPlaces`: also find the keys that an item had between the first and the present one.
+   */
   async #follow<T extends object>(
     first: T | QueryProblem,
     filter: unknown,
@@ -138,7 +145,7 @@ export class MovedReadModel implements ReadModel {
   }
 }
 
-/** Returns a filter with the later keys, and whom to ask. A broker adds from other clusters only what the keys lead to. */
+/** Returns the filter with the later keys, and the read model to ask. A broker takes from other clusters only what the keys lead to. */
 function rewritten(collection: CollectionName, given: unknown, { histories, trails, named }: Followed, keepsEnded: boolean) {
   const filter = withLaterKeys(given as LooseFilter, { collection, keepsEnded, trailOf: (key) => trails.of(key) });
   const alternatives = [...new Set(named.map(({ field }) => field))].map((field) => {
@@ -148,10 +155,10 @@ function rewritten(collection: CollectionName, given: unknown, { histories, trai
   return { filter, readModel: histories.readModel({ $or: alternatives }) };
 }
 
-/** Nothing has it. An empty list would select all. */
+/** A key that no item has. It keeps the list from being empty, which would select everything. */
 const NO_KEY = '0';
 
-/** Adds up the counts of all places of an instance. An element that has moved counts only where it has gone. */
+/** Adds up an instance's element counts under all keys that it has had. An element that has moved counts only at the target. */
 async function elementCounts(key: string, { histories, trails, options }: Followed): Promise<Counts<'elements'> | QueryProblem> {
   const lists: Statistics['elements']['item'][][] = [];
   let freshness: Freshness = { behindMs: 0, completeSince: null };

@@ -1,6 +1,10 @@
 /**
- * Finds the later keys of instances and their parts. The history of a source names the next key of an instance. The engine knows
- * those of its parts while it runs, also when the source is gone. Afterwards they follow from their order, which a move keeps.
+ * Finds the later keys of instances that have moved to another partition or cluster, and of their parts: elements, jobs, incidents,
+ * variables and so on. A move gives them all new keys. A trail is the list of keys that one item has had, a step is one hop in it, and a
+ * place is where the instance was between two moves.
+ *
+ * The source's history names the next key of an instance, but not those of its parts. While the instance runs, its engine knows their
+ * present keys, even if the source is gone. After it has ended, parts are matched by their order, which a move preserves.
  */
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -27,7 +31,7 @@ type Row = Readonly<Record<string, unknown>>;
 interface Step {
   readonly key: string;
   readonly movedAt?: string;
-  /** An engine names the present key, however many moves ago the old one was. */
+  /** Set if an engine has named the key. An engine knows only the present key, so the step may skip several moves. */
   readonly maySkip?: boolean;
 }
 
@@ -138,7 +142,7 @@ export class MovedTrails {
     });
   }
 
-  /** Adds the places that the steps of these keys skip, from the last one back. Their histories have what ended there. */
+  /** Inserts the places that the steps of these keys skip, from the last one back. Their histories hold the items that ended there. */
   async #fillGaps(collection: Movable, keys: readonly string[]): Promise<void> {
     const steps = keys.map((key) => ({ key, next: this.#steps.get(key)?.key ?? key }));
     const cameFrom = await this.#cameFrom(
@@ -181,7 +185,7 @@ export class MovedTrails {
     return new Map(rows.map((row) => [keyOf(collection, row), from.get(instanceKeyOf(row))]));
   }
 
-  /** The keys that parts had in an instance that has left: those that lead to the same present keys. */
+  /** Returns the key that each of these parts had in `instance`, which has moved away: the key there that leads to the same present key. */
   async #formerKeys(collection: Movable, instance: Row, keys: readonly string[]): Promise<readonly (string | undefined)[]> {
     const ended = ENDED_BY_MOVE[collection];
     const uncaught = collection === 'jobs' ? [{ state: 'ERROR_THROWN' }] : [];
@@ -195,7 +199,7 @@ export class MovedTrails {
     return present.slice(left.length).map((key) => formers.get(key));
   }
 
-  /** The parts that have arrived have the lowest keys of their instance, in the order of their former ones. */
+  /** Finds a part's key at the target by its rank: parts that have arrived have the instance's lowest keys, in their former order. */
   async #counterpart({ collection, row, instance }: Part): Promise<string | undefined> {
     const [owner, shared] = SIBLINGS[collection] ?? ['elementInstanceKey'];
     const nextOwner = await this.#nextScope(String(row[owner]), instance);
@@ -204,7 +208,7 @@ export class MovedTrails {
     const name = shared === 'elementId' && (await this.#wasMigratedAtTarget(instance)) ? 'type' : shared;
     const alike = name === undefined ? {} : { [name]: row[name] };
     const ended = ENDED_BY_MOVE[collection];
-    // A loop can have left many elements behind.
+    // A loop can leave many finished elements behind, so only those that ended at the same time are read.
     const open = collection === 'elementInstances' && ended ? { [ended.time]: row[ended.time] } : {};
     const siblings = await this.#all(collection, { [owner]: row[owner], ...alike, ...open });
     const rank = siblings
@@ -227,7 +231,7 @@ export class MovedTrails {
       : undefined;
   }
 
-  /** The source may have been removed, or have deleted the instance from its history. */
+  /** Follows keys that no history has: the source may have been removed, or have deleted the instance from its history. */
   async #stepMissing(keys: readonly string[], mayBeInstances: boolean): Promise<void> {
     let doubt: string | undefined;
     const partial: QueryOptions = {
@@ -238,7 +242,7 @@ export class MovedTrails {
       this.#steps.set(String(row['movedFromKey']), { key: instanceKeyOf(row) });
     const others = keys.filter((key) => !this.#steps.has(key));
     if (others.length === 0) return;
-    // A look-up writes a command to each partition, which most unknown keys are not worth.
+    // Asking the engines writes a command to each partition, so do it only if some running instance may have arrived by a move.
     const running = { movedFromKey: { $exists: true }, state: { $in: ['ACTIVE', 'SUSPENDED'] } };
     const mayBeAbroad = ((await this.#context.otherClusters?.())?.size ?? 0) > 0;
     const mayHaveMoved = mayBeAbroad || (await this.#all('processInstances', running, 1, partial)).length > 0;
@@ -301,20 +305,24 @@ export class MovedTrails {
   }
 }
 
-/** Among which items a part has its place: the field with their scope, and another that they share. Default: those of its element. */
+/**
+ * The siblings among which a part is ranked: the field with their scope, and a field that they share. Default: the items of its element.
+ */
 const SIBLINGS: { readonly [C in Movable]?: readonly [owner: string, name?: string] } = {
   elementInstances: ['processInstanceKey', 'elementId'],
   variables: ['scopeKey', 'name'],
-  // Copies for the target's cluster take their place, and those can have another order.
+  // A move to another cluster replaces subscriptions with copies, whose order can differ, so they are matched by name.
   messageSubscriptions: ['elementInstanceKey', 'messageName'],
 };
 
-/** Engines keep the keys that commands name. That of a subscription would lead to a copy, which no history has. */
+/** Engines remember only the keys that commands can name. A subscription's key would lead to a copy, which no history has. */
 function isKnownToEngines(collection: Movable): boolean {
   return collection !== 'variables' && collection !== 'messageSubscriptions';
 }
 
-/** Whether a part had its key under this key of its instance, and not before. An instance that comes back gets higher keys. */
+/**
+ * Whether a part's key was issued where the instance had this key, and not in an earlier stay: an instance that returns gets higher keys.
+ */
 function isPlaceOf(part: bigint, instance: bigint): boolean {
   return partitionOfKey(part) === partitionOfKey(instance) && instance <= part;
 }

@@ -12,7 +12,7 @@ const businessId = TEXT_OR_NULL;
 /** The members of each collection, with their schemas. */
 export const newerMembers: { readonly [C in CollectionName]?: Readonly<Record<string, Schema>> } = {
   jobs: { businessId },
-  // `isSuspended` is ours. Whoever may only work on tasks cannot ask for their instances.
+  // Only Millrace has `isSuspended`. It is on the task, because callers who may only work on tasks cannot read the instance.
   userTasks: { businessId, isSuspended: { type: 'boolean' } },
   decisionInstances: { businessId },
   batchOperations: { errors: { type: 'array', items: { type: 'object' } } },
@@ -35,7 +35,7 @@ type Members = Readonly<Record<string, unknown>>;
 export async function withNewerMembers(collection: CollectionName, items: readonly object[], ask: Asker): Promise<readonly Members[]> {
   const members = newerMembers[collection];
   if (members === undefined || items.length === 0) return items as readonly Members[];
-  // Whatever goes wrong belongs to an item.
+  // `errors` is always empty, because failures are recorded on the items of the operation.
   if (collection === 'batchOperations') return items.map((item) => ({ ...withKnownType(item, 'batchOperationType'), errors: [] }));
   if (collection === 'batchOperationItems') return items.map((item) => withKnownType(item, 'operationType'));
   const instances = 'businessId' in members ? await instancesOf(items, ask) : undefined;

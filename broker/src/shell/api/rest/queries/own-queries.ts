@@ -1,6 +1,6 @@
 /**
- * The queries below /millrace/v1. They are those of the read model as it is, with the fields that
- * Camunda's API does not have. The page for people and the commands of `millrace` use them.
+ * The queries below /millrace/v1. They expose the read model (the history) directly, with the fields that Camunda's API does not have. The
+ * web page and the CLI use them.
  */
 
 import { type CollectionName, collections } from '../../../downstream/read-model/collections.ts';

@@ -55,7 +55,7 @@ async function effectiveVariables(userTaskKey: string, ask: Asker): Promise<Filt
 
 /** Most variables of one scope. */
 const VARIABLES_MAX = 10_000;
-/** No variable has it. */
+/** A key that no variable has, for a filter that must match nothing. */
 const NO_KEY = '0';
 
 export const formAnswer = object({ formKey: key, formId: text, version: integer, schema: text, tenantId: text });
@@ -68,7 +68,7 @@ export interface Form {
   readonly tenantId: string;
 }
 
-/** Throws NOT_FOUND. `collection`: where it is. */
+/** Reads a form with its schema from `collection`. Throws NOT_FOUND if it is not there. */
 export async function formOf(
   formKey: string,
   request: RestRequest,

@@ -36,8 +36,7 @@ export function activateJobs(context: ServiceContext): ServerStreamingHandler<Ac
 function grpcCaller(call: ServerStreamingCall<ActivateJobsRequest, Buffer>): PollCaller {
   return {
     origin: { protocol: 'grpc-poll', userAgent: userAgentOf(call) },
-    // nginx counts pings only after the response headers. Short polls end before any proxy closes
-    // them.
+    // Before a long wait, send the headers, because nginx counts pings as activity only after them. Short polls end before any time-out.
     waits: (timeoutMs) => {
       if (timeoutMs > PING_INTERVAL_MS) call.sendHeaders();
     },

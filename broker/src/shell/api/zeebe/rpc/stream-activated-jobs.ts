@@ -26,7 +26,8 @@ export function streamActivatedJobs(context: ServiceContext): ServerStreamingHan
     const subscription = jobSubscription(request, rules, context, callerOf(call));
     if (isProblem(subscription)) return refused(subscription);
     if (context.shuttingDown.aborted) return refused(refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again'));
-    // One published copy of the contract has `tenantFilter` under the number of `withLease`. Its clients return no tokens.
+    // One published version of Zeebe's protocol has `tenantFilter` under the field number of `withLease`. Its clients seem to ask for lease
+    // tokens but never send them back, so tokens are optional here.
     const selection = subscription.withLease === true ? { ...subscription, isTokenOptional: true } : subscription;
     new PushStream(call, selection, context).start();
   };
