@@ -12,6 +12,7 @@ import type { ElementContext } from '../processing/element-context.ts';
 import { sizeProblem } from '../processing/instance-limits.ts';
 import type { Processing } from '../processing/processing.ts';
 import { jobDefinitionWithId } from '../runs/start-job.ts';
+import { existing } from '../state/existing.ts';
 import { outcomesOf } from '../state/fan-out-outcomes.ts';
 import type { FanOutRows } from '../state/fan-outs.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
@@ -29,7 +30,7 @@ const PAGE_BYTES = 1024 * 1024;
 
 /** Whether the journal has the fan-out of a part, but not all its inputs. */
 export function awaitsPart({ state: { journals } }: Processing, jobKey: number, part: NewEntry): boolean {
-  const entry = part.form === 'FAN_OUT' ? journals.openEntry(journals.of(jobKey).keyOf(part) ?? -1) : undefined;
+  const entry = part.form === 'FAN_OUT' ? journals.openEntry(journals.of(jobKey).keyOf(part)) : undefined;
   return entry !== undefined && journals.of(jobKey).fanOuts.lacksInputs(entry);
 }
 
@@ -63,10 +64,10 @@ export function addPart(context: ElementContext, draft: Entry, part: NewEntry): 
 function entryFor(p: Processing, draft: Entry, part: NewEntry): Entry {
   const { journals, jobs } = p.state;
   const correlationKey = jobs.get(draft.jobKey)?.value.leaseToken ?? '';
-  const key = journals.of(draft.jobKey).keyOf(part) ?? -1;
+  const key = journals.of(draft.jobKey).keyOf(part);
   const begun = journals.openEntry(key);
   if (begun !== undefined && (part.offset > 0 || begun.correlationKey === correlationKey)) return begun;
-  if (begun !== undefined) drop(p, key, begun);
+  if (key !== undefined && begun !== undefined) drop(p, key, begun);
   const { size, fanOuts } = journals.of(draft.jobKey);
   let fanOutNumber = size + 1;
   while (fanOuts.get(fanOutNumber) !== undefined) fanOutNumber++;
@@ -137,8 +138,8 @@ function startChild(p: Processing, entry: Entry, rows: FanOutRows): void {
 function takeInput(p: Processing, { inputs, children }: FanOutRows): string {
   let first = children.size;
   while (first > 0 && !inputs.has(first)) first--;
-  const key = inputs.get(first) ?? -1;
-  const row = p.state.journals.entries.get(key)?.value as Entry;
+  const key = existing(inputs.get(first), 'input', first);
+  const row = p.state.journals.entries.known(key).value;
   if (children.size === first + row.fanOut.total - 1) drop(p, key, row);
   return valueAt(row.value, children.size - first);
 }
@@ -152,7 +153,7 @@ export function readOutcomes(
   const job = jobs.get(key)?.value;
   if (job === undefined || (leaseToken !== '' && leaseToken !== job.leaseToken))
     return rejection('NOT_FOUND', 'Expected to read the outcomes of a job, but it has ended, or another attempt has begun');
-  const entry = journals.entries.get(journals.of(key).fanOuts.get(fanOutNumber)?.key ?? -1)?.value;
+  const entry = journals.entries.get(journals.of(key).fanOuts.get(fanOutNumber)?.key)?.value;
   if (entry === undefined || entry.order === 0)
     return rejection('NOT_FOUND', `Expected a fan-out ${fanOutNumber} that has settled, but the job has none`);
   const settled: Entry[] = [];

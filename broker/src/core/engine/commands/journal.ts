@@ -24,7 +24,7 @@ import { openRun } from '../runs/open-run.ts';
 import { restartRun } from '../runs/restart.ts';
 import { isInterrupted, UNDO_UNKNOWN } from '../runs/undo.ts';
 import { finishUndo, offerUndo } from '../runs/undo-end.ts';
-import type { JobRow, JobState } from '../state/jobs.ts';
+import type { JobState } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { lacksDefinition, openCall } from './journal-call.ts';
 import { addPart, awaitsPart, dropPartial, readOutcomes } from './journal-fan-out.ts';
@@ -64,7 +64,7 @@ function write(p: Processing, command: Command): Rejection | undefined {
 }
 
 function handBack(p: Processing, { key, value: request }: Command): Answer {
-  const { state, value } = p.state.jobs.get(key) as JobRow;
+  const { state, value } = p.state.jobs.known(key);
   if (state !== 'ACTIVATED') return PARKED;
   if (isInterrupted(p, key, value)) offerUndo(p, key);
   else {
@@ -79,7 +79,7 @@ function handBack(p: Processing, { key, value: request }: Command): Answer {
 function continueJob(context: ElementContext, command: Command): Answer | Rejection | 'stays' {
   const { p } = context;
   const { key, value: request } = command;
-  const { state, value } = p.state.jobs.get(key) as JobRow;
+  const { state, value } = p.state.jobs.known(key);
   if (value.handBacks > 0 && state === 'ACTIVATED' && (request.park || request.entries.length > 0))
     p.emitWhole('JOB', 'UPDATED', key, { ...value, handBacks: 0 });
   const { undoing } = p.state.journals.of(key);
@@ -112,7 +112,7 @@ function goOn(context: ElementContext, command: Command): Answer | Rejection | '
 function undo(context: ElementContext, command: Command, undoing: Entry): Answer | Rejection {
   const { p } = context;
   const { key: jobKey, value: request } = command;
-  const isLate = request.known < undoing.order || isInterrupted(p, jobKey, (p.state.jobs.get(jobKey) as JobRow).value);
+  const isLate = request.known < undoing.order || isInterrupted(p, jobKey, p.state.jobs.known(jobKey).value);
   for (const entry of request.entries) {
     if (entry.form === 'UNDONE') {
       markSteps(p, jobKey, request);
@@ -145,7 +145,7 @@ function refuseForm({ p, instance }: ElementContext, jobKey: number, { form, nam
 function restart(context: ElementContext, { key, value: { known } }: Command, input: string): Answer {
   const { p } = context;
   putBack(p, p.state.journals.of(key).settledAfter(known));
-  restartRun(context, key, (p.state.jobs.get(key) as JobRow).value, input);
+  restartRun(context, key, p.state.jobs.known(key).value, input);
   return PARKED;
 }
 
@@ -245,7 +245,7 @@ function openReceive(context: ElementContext, draft: Entry, timeoutMs: number): 
 
 /** The retries change only when the lease ends, because the worker counts from those that it got. Work before a failed step is no progress. */
 function noteProgress(p: Processing, jobKey: number): void {
-  const { state, value } = p.state.jobs.get(jobKey) as JobRow;
+  const { state, value } = p.state.jobs.known(jobKey);
   if (
     state === 'ACTIVATED' &&
     value.enqueuedAt >= 0 &&
@@ -273,7 +273,7 @@ function refuseOversize({ p, instance }: ElementContext, jobKey: number): Reject
 }
 
 function resume(p: Processing, jobKey: number, delayMs: number): void {
-  const { state, value } = p.state.jobs.get(jobKey) as JobRow;
+  const { state, value } = p.state.jobs.known(jobKey);
   const job = { ...value, parkDelayMs: Math.max(value.parkDelayMs, delayMs) };
   if (state === 'PARKED') {
     p.emitWhole('JOB', 'UNPARKED', jobKey, job);
@@ -283,7 +283,7 @@ function resume(p: Processing, jobKey: number, delayMs: number): void {
 
 function park(p: Processing, command: Command): Answer | Rejection | 'stays' {
   const { key } = command;
-  const { state, value } = p.state.jobs.get(key) as JobRow;
+  const { state, value } = p.state.jobs.known(key);
   const { known } = command.value;
   if (state === 'ACTIVATED') deliverMessages(p, key, p.state.journals.of(key).settledCount === known);
   const answer = news(p, key, known);

@@ -34,6 +34,7 @@ import { advanceSequence, frozenOfSequence } from '../runs/sequences.ts';
 import { setInput } from '../runs/set-input.ts';
 import { endUndoneRun } from '../runs/undo-end.ts';
 import { answerCompleted, reportsOfOpen } from '../runs/whole-run.ts';
+import { existing } from '../state/existing.ts';
 import type { Entry } from '../state/journals.ts';
 
 type Command = RecordOf<'RUN'>;
@@ -259,10 +260,10 @@ function changeInput(p: Processing, run: OpenRun, input: string): Rejection | un
 
 function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {
   const { incidents } = p.state;
-  const incidentKey = incidents.ofJob(jobKey) ?? -1;
+  const incidentKey = existing(incidents.ofJob(jobKey), 'the incident of job', jobKey);
   // A run from before feature level 4 does not know its attempts, and may not be safe to repeat.
   p.emit('JOB', 'RETRIES_UPDATED', jobKey, { ...job, retries: job.enqueuedAt < 0 ? 1 : job.run.attempts });
-  p.emit('INCIDENT', 'RESOLVED', incidentKey, { ...incidents.get(incidentKey)?.value });
+  p.emit('INCIDENT', 'RESOLVED', incidentKey, incidents.table.known(incidentKey).value);
   announceJob(p, job);
 }
 
@@ -288,7 +289,7 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
       .keys()
       .map((key) => [journals.entries.get(key)?.value.order, key]),
   );
-  const keyOf = ({ order }: Entry): number => keys.get(order) ?? -1;
+  const keyOf = ({ order }: Entry): number => existing(keys.get(order), 'settled entry', order);
   const staying = new Set(kept);
   const dropped = settled.filter((entry) => !staying.has(entry));
   // A retry from a wait asks for a new message.

@@ -1,6 +1,7 @@
 /** Keeps a caller without the codec, such as the web page or the command line, from replacing a sealed value with a readable one. */
 import { ENVELOPE_MEMBER } from '../../feel/envelope.ts';
 import { documentMembers } from '../../protocol/document.ts';
+import { NO_KEY } from '../../protocol/key.ts';
 import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -69,7 +70,7 @@ function scopesOf(p: Processing, command: AnyRecord): readonly number[] {
     const { scopeKey, replacesNested } = command.value;
     return replacesNested && p.state.elements.get(scopeKey) !== undefined ? nestedScopes(p, scopeKey) : [scopeKey];
   }
-  if (command.valueType !== 'RUN') return [p.state.userTasks.get(command.key)?.value.elementInstanceKey ?? -1];
+  if (command.valueType !== 'RUN') return [p.state.userTasks.get(command.key)?.value.elementInstanceKey ?? NO_KEY];
   const { key, value: asked } = command;
   return [openRun(p, key), ...(asked.businessId === '' ? [] : openRunsWith(p, asked))].flatMap((run) =>
     run !== undefined && isAllowed(asked.scopes, run.instance.tenantId, run.instance.bpmnProcessId) ? run.instance.key : [],

@@ -2,6 +2,7 @@
 import { splitValues } from '../../protocol/entry-values.ts';
 import { fanOutPlan, journalEntry } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
+import { existing } from '../state/existing.ts';
 import type { FanOutRows } from '../state/fan-outs.ts';
 import type { Entry } from '../state/journals.ts';
 import { entryOfJob, type Settlement } from './entries.ts';
@@ -58,7 +59,8 @@ export function stopFanOut(p: Processing, key: number, entry: Entry, failure: Se
 
 /** Each child starts in a command of its own, so the engine's limits of a step apply. */
 export function queueNextChild(p: Processing, { jobKey, fanOutNumber, processInstanceKey }: Entry): void {
-  p.follow('JOURNAL_ENTRY', 'CONTINUE', p.state.journals.of(jobKey).fanOuts.get(fanOutNumber)?.key ?? -1, { processInstanceKey });
+  const { key } = existing(p.state.journals.of(jobKey).fanOuts.get(fanOutNumber), 'fan-out', fanOutNumber);
+  p.follow('JOURNAL_ENTRY', 'CONTINUE', key, { processInstanceKey });
 }
 
 /** Writes the children in the value of an entry, which is a result of `packOutcomes`. Returns the entry of their fan-out. */

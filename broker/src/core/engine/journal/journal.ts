@@ -9,6 +9,7 @@ import { announceJob } from '../jobs/jobs.ts';
 import { instanceValue } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';
 import { sendSubscription } from '../routing/subscription-requests.ts';
+import { existing } from '../state/existing.ts';
 import type { Entry } from '../state/journals.ts';
 import { requireAll } from '../state/table-rows.ts';
 import { noteCanceledChildren } from './ending-children.ts';
@@ -41,7 +42,7 @@ export function withdrawEntries(p: Processing, jobKey: number): void {
   if (journal.openCount === 0) return;
   const [open, called] = [journal.open(), journal.calledKeys()];
   requireAll(p.state, called);
-  closeWaiting(p, open[0]?.[1].elementInstanceKey ?? -1, (entryKey) => entryKey >= 0);
+  closeWaiting(p, existing(open[0], 'an open entry of job', jobKey)[1].elementInstanceKey, (entryKey) => entryKey >= 0);
   for (const [key, entry] of open) p.emitWhole('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...entry, endTime: p.nowMs });
   for (const key of called) cancelCalled(p, key);
 }

@@ -5,6 +5,7 @@
 import { keptChildName } from '../../protocol/kept-child.ts';
 import type { keptEntry } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
+import { existing } from '../state/existing.ts';
 import type { Entry } from '../state/journals.ts';
 import type { Settlement } from './entries.ts';
 import { dropMark } from './marks.ts';
@@ -25,7 +26,8 @@ export interface KeptChild {
 /** `row` is a call, or a child of a fan-out. */
 export function nameOfChild({ state: { journals } }: Processing, row: Entry): string {
   if (row.form !== 'CHILD') return keptChildName(row);
-  const call = journals.entries.get(journals.of(row.jobKey).fanOuts.get(row.fanOutNumber)?.key ?? -1)?.value as Entry;
+  const { key } = existing(journals.of(row.jobKey).fanOuts.get(row.fanOutNumber), 'fan-out', row.fanOutNumber);
+  const call = journals.entries.known(key).value;
   return keptChildName(call, { ...call.fanOut, index: row.occurrence });
 }
 

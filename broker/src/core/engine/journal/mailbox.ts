@@ -44,7 +44,7 @@ export function deliverPublished(p: Processing, key: number, wait: Entry): boole
   const { journals } = p.state;
   const mailbox = journals.mailboxOf(wait.processInstanceKey);
   if (mailbox.size === 0) return false;
-  const takenKey = mailbox.first([publishedName(wait)]) ?? -1;
+  const takenKey = mailbox.first([publishedName(wait)]) ?? NO_KEY;
   const message = journals.entries.get(takenKey)?.value;
   if (message !== undefined) settleWith(p, key, wait, takenKey, messageDataIn(message.value, message.name));
   return message !== undefined;

@@ -5,14 +5,13 @@
  */
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
-import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { entryOfJob } from './entries.ts';
 
 type Named = Pick<Entry, 'name' | 'occurrence'>;
 
 export function addMark(p: Processing, jobKey: number, members: Partial<Entry> & Pick<Entry, 'form' | 'name'>): void {
-  const owner = entryOfJob(p, jobKey, (p.state.jobs.get(jobKey) as JobRow).value);
+  const owner = entryOfJob(p, jobKey, p.state.jobs.known(jobKey).value);
   p.emit('JOURNAL_ENTRY', 'SETTLED', p.nextKey(), { ...members, ...owner, order: -1, endTime: p.nowMs });
 }
 
@@ -46,7 +45,7 @@ export function lacksOnlyOutcomes({ state: { journals } }: Processing, jobKey: n
 export function failureCodeOf({ state: { journals } }: Processing, jobKey: number): string {
   const journal = journals.of(jobKey);
   const named = journal.marks('FAILED').flatMap(([, mark]) => [journal.keyOf(mark), journal.keyOf({ ...mark, kind: 'CALL' })]);
-  return named.map((key) => journals.entries.get(key ?? -1)?.value).find((entry) => entry?.isFailed)?.failureCode ?? '';
+  return named.map((key) => journals.entries.get(key)?.value).find((entry) => entry?.isFailed)?.failureCode ?? '';
 }
 
 /** The step has an outcome. */

@@ -57,7 +57,7 @@ export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: numb
   if (call === undefined) return;
   const { keptChildBytes } = p.state.journals.of(call.jobKey);
   if (keptChildBytes > KEPT_BYTES_MAX) return;
-  const { value: job } = p.state.jobs.get(jobKey) as JobRow;
+  const { value: job } = p.state.jobs.known(jobKey);
   const isUndone = needsUndo(p, jobKey);
   const jobId = jobIdOf(p.config.partition, jobKey, job);
   const least: KeptChild = { target: job.bpmnProcessId, ...(!isUndone && { jobId }) };
@@ -100,10 +100,10 @@ export function keepsChildrenOf(
 function keepOutcomes(p: Processing, { jobKey, fanOutNumber }: Entry): void {
   const { journals } = p.state;
   const keys = [...(journals.of(jobKey).fanOuts.get(fanOutNumber)?.children.values() ?? [])].sort((one, other) => one - other);
-  for (const index of keys.keys()) {
+  for (const [index, key] of keys.entries()) {
     if (journals.of(jobKey).keptChildBytes > KEPT_BYTES_MAX) return;
     journals.paged.requireFrom(keys, index);
-    const child = journals.entries.get(keys[index] ?? -1)?.value as Entry;
+    const child = journals.entries.known(key).value;
     const { isFailed, failureType, failureMessage, failureCode, value } = child;
     const name = nameOfChild(p, child);
     if (child.order === 0 || journals.of(jobKey).markKeyOf('KEPT_CHILD', { kind: 'STEP', name, occurrence: 1 }) !== undefined) continue;
@@ -150,7 +150,7 @@ export function forgetPassedChildren(p: Processing, next: Entry): void {
   const journal = journals.of(next.jobKey);
   if (journal.keptChildBytes === 0 || (next.isFailed && journal.edition === 0)) return;
   for (const [key, mark] of journal.marks('KEPT_CHILD')) {
-    const call = journals.entries.get(journal.keyOf({ ...callOfKeptChild(mark.name), kind: 'CALL' }) ?? -1)?.value;
+    const call = journals.entries.get(journal.keyOf({ ...callOfKeptChild(mark.name), kind: 'CALL' }))?.value;
     if (call === undefined || call.order === 0) continue;
     // Without an edition, a retry also reopens a call that only another failure follows. So only a step is sure to stay.
     if (journal.edition > 0 ? call.order <= next.openedAfter : next.kind === 'STEP' && call.endTime <= next.startTime) dropMark(p, key);

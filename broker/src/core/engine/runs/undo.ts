@@ -12,7 +12,6 @@ import { stopFanOut } from '../journal/fan-out.ts';
 import { cancelCalled, withdrawEntries } from '../journal/journal.ts';
 import { needsUndo } from '../journal/marks.ts';
 import type { Processing } from '../processing/processing.ts';
-import type { JobRow } from '../state/jobs.ts';
 import type { Entry } from '../state/journals.ts';
 import { requireAll } from '../state/table-rows.ts';
 import { openRun } from './open-run.ts';
@@ -55,7 +54,7 @@ function stopFanOutsWithUndo(p: Processing, jobKey: number): void {
 }
 
 function renew(p: Processing, jobKey: number, job: Value<'JOB'>): void {
-  const { state } = p.state.jobs.get(jobKey) as JobRow;
+  const { state } = p.state.jobs.known(jobKey);
   const intent = state === 'PARKED' ? 'UNPARKED' : state === 'FAILED' || state === 'ERROR_THROWN' ? 'RECURRED_AFTER_BACKOFF' : 'UPDATED';
   p.emit('JOB', intent, jobKey, {
     ...job,

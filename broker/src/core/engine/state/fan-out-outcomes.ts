@@ -1,5 +1,6 @@
 /** Reads the outcomes of a fan-out from the rows of its children. */
 import { joinValues } from '../../protocol/entry-values.ts';
+import { NO_KEY } from '../../protocol/key.ts';
 import { journalEntry } from '../../protocol/values/journal.ts';
 import type { Entry, Journals } from './journals.ts';
 
@@ -18,10 +19,10 @@ const UNFINISHED = journalEntry.codec.complete({
 /** The outcomes of a fan-out that has settled, in the order of the inputs. */
 export function* outcomesOf(journals: Journals, { jobKey, fanOutNumber, fanOut }: Entry, offset: number): Iterable<Entry> {
   const children = journals.of(jobKey).fanOuts.get(fanOutNumber)?.children;
-  const keys = Array.from({ length: Math.max(0, fanOut.total - offset) }, (_, index) => children?.get(offset + index) ?? -1);
+  const keys = Array.from({ length: Math.max(0, fanOut.total - offset) }, (_, index) => children?.get(offset + index) ?? NO_KEY);
   for (const [index, key] of keys.entries()) {
     journals.paged.requireFrom(keys, index);
-    yield key < 0 ? UNFINISHED : (journals.entries.get(key)?.value as Entry);
+    yield key < 0 ? UNFINISHED : journals.entries.known(key).value;
   }
 }
 

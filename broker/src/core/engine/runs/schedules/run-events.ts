@@ -73,7 +73,7 @@ function countFailures(p: Processing, instanceKey: number, isFailure: boolean): 
   const { schedules, sizes } = p.state;
   const runKey = sizes.rootOf(instanceKey);
   const key = schedules.ofRun(runKey);
-  const before = schedules.table.get(key ?? -1)?.value.progress.lastRun.failedAttempts ?? 0;
+  const before = schedules.table.get(key)?.value.progress.lastRun.failedAttempts ?? 0;
   const draft = isFailure || (before > 0 && !isRetrying(p, runKey)) ? ScheduleDraft.of(p, key) : undefined;
   if (draft === undefined) return;
   draft.progress.lastRun = { ...draft.progress.lastRun, failedAttempts: isFailure ? before + 1 : 0 };
