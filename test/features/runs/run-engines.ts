@@ -9,7 +9,7 @@ import { jobResource } from '../../../broker/src/core/protocol/job-definition.ts
 import { LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { Intent, Value, ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
-import { EDITION, type JobOptions, jobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
+import { FORMAT, type JobOptions, jobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../broker/src/core/protocol/values/journal.ts';
 import { createCheckedEngine } from '../../scenarios/driver/checked-engine.ts';
 
@@ -112,7 +112,7 @@ export class RunEngines extends ControlledCluster {
   }
 
   offered(type = 'work', worker: Partial<Value<'JOB_BATCH'>> = {}): Attempt[] {
-    const batch = { lostLeasesMax: 5, timeout: 3_600_000, maxJobsToActivate: 1_000, journalEdition: EDITION, ...worker };
+    const batch = { lostLeasesMax: 5, timeout: 3_600_000, maxJobsToActivate: 1_000, journalEdition: FORMAT, ...worker };
     return this.activate(type, batch, this.#partitionId).map((job) => {
       const journal = JournalState.decode(Buffer.from(job.customHeaders['millrace:journal'] ?? '', 'base64'));
       return { ...job, journal, seen: journal.settled.map(({ name, value, failure }) => textOf(name, value, failure?.type)) };

@@ -14,7 +14,7 @@ import { ask } from '../jobs/limits/borrower.ts';
 import { sendToLender } from '../jobs/limits/exchange.ts';
 import { selectJobs } from '../jobs/limits/job-selection.ts';
 import { awaitChildren } from '../journal/ending-children.ts';
-import { awaitFittingWorker, editionProblem } from '../journal/unfit-workers.ts';
+import { awaitFittingWorker, formatProblem } from '../journal/unfit-workers.ts';
 import { contextOf, failure } from '../processing/element-context.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import { visibleVariables } from '../processing/variables.ts';
@@ -122,7 +122,7 @@ function passOver(p: Processing, { value: batch }: Command, key: number, job: Jo
   const { edition } = p.state.journals.of(key);
   if (edition <= batch.journalEdition) return false;
   if (batch.leavesUnfit) collected.unfitCount++;
-  else awaitFittingWorker(p, key, job, editionProblem(edition));
+  else awaitFittingWorker(p, key, job, formatProblem(edition));
   collected.truncated = true;
   return true;
 }

@@ -10,7 +10,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import type { RunReports, RunView } from '../../protocol/values/run.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import { announceJob } from '../jobs/jobs.ts';
-import { editionOf, journalHeader, openEntriesOf } from '../jobs/journal-header.ts';
+import { formatOf, journalHeader, openEntriesOf } from '../jobs/journal-header.ts';
 import { withdrawEntries } from '../journal/journal.ts';
 import { putBack } from '../journal/mailbox.ts';
 import { addMark, dropMarks } from '../journal/marks.ts';
@@ -165,7 +165,7 @@ function send(p: Processing, command: Command): Rejection | undefined {
 function answerJournal(p: Processing, { instance, jobKey, job }: OpenRun): Rejection | undefined {
   if (job === undefined) return NO_RUN;
   const entries = p.state.journals.of(jobKey);
-  const journal = journalHeader(entries.settledAfter(0), job.value.parkDelayMs, openEntriesOf(entries), editionOf(entries));
+  const journal = journalHeader(entries.settledAfter(0), job.value.parkDelayMs, openEntriesOf(entries), formatOf(entries));
   const variables = documentOfVariables(visibleVariables(p, job.value.elementInstanceKey));
   p.answer(p.compose('RUN', 'ANSWERED', instance.key, { jobKey, journal, variables }));
   return undefined;
@@ -270,7 +270,7 @@ function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {
 /** Takes the entries out of the journal that run again. */
 function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: string): Rejection | undefined {
   const { journals } = p.state;
-  const [settled, hasEdition] = [journals.of(jobKey).settledAfter(0), journals.of(jobKey).edition > 0];
+  const [settled, hasFormat] = [journals.of(jobKey).settledAfter(0), journals.of(jobKey).edition > 0];
   const retried = retriedJournal(p, jobKey, fromStep);
   if (isProblem(retried)) return rejection('INVALID_STATE', retried.problem);
   const { kept, childMarks } = retried;
@@ -299,7 +299,7 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   );
   const keptBefore = ({ openedAfter }: Entry): number => kept.findLastIndex(({ order }) => order <= openedAfter) + 1;
   for (const [key, open] of dropped.length === 0 ? [] : journals.of(jobKey).open())
-    if (hasEdition || open.form === 'RECEIVE') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...open, openedAfter: keptBefore(open) });
+    if (hasFormat || open.form === 'RECEIVE') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...open, openedAfter: keptBefore(open) });
   for (const entry of dropped) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', keyOf(entry), { ...entry, value: '' });
   // A cancellation before the handler makes such a fan-out again must still undo its completed children, whose results are now in marks.
   // So it stays open without inputs, and the worker's next write replaces it.
@@ -311,7 +311,7 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
       p.emit('JOURNAL_ENTRY', 'SETTLED', keyOf(entry), {
         ...entry,
         order: index + 1,
-        ...(hasEdition && { openedAfter: keptBefore(entry) }),
+        ...(hasFormat && { openedAfter: keptBefore(entry) }),
       });
   return undefined;
 }

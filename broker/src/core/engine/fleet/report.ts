@@ -57,7 +57,7 @@ export interface PartitionReport extends MessagesReport {
   readonly arrivals?: readonly Arrival[];
   readonly scheduleCount?: number;
   readonly scheduleNames?: readonly string[];
-  /** 0 unless one is of an edition. Others may be dropped, as in earlier releases. */
+  /** 0 unless one is of format 2027. Others may be dropped, as in earlier releases. */
   readonly failedRuns?: number;
 }
 

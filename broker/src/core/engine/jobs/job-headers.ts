@@ -5,7 +5,7 @@ import type { Mapping } from '../../model/executable.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import type { Journals } from '../state/journals.ts';
-import { editionOf, journalHeader, openEntriesOf } from './journal-header.ts';
+import { formatOf, journalHeader, openEntriesOf } from './journal-header.ts';
 
 type Job = Value<'JOB'>;
 type Headers = Job['customHeaders'];
@@ -44,7 +44,7 @@ export function withJournal(headers: Headers, job: Job, journal: ReturnType<Jour
   // Open entries count, too: a codec must not begin to seal the names of a journal that has plain ones.
   if (!journal.hasBegun && job.parkDelayMs <= 0) return headers;
   const open = openEntriesOf(journal).filter(({ kind }) => kind === 'CALL' || journal.edition > 0);
-  return { ...headers, [JOURNAL_HEADER]: journalHeader(journal.settledAfter(0), job.parkDelayMs, open, editionOf(journal)) };
+  return { ...headers, [JOURNAL_HEADER]: journalHeader(journal.settledAfter(0), job.parkDelayMs, open, formatOf(journal)) };
 }
 
 /** Most enqueued jobs have no other header, and the backoff of the job before them. They share one object. */

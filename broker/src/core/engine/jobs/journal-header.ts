@@ -39,8 +39,8 @@ export function journalHeader(settled: readonly Entry[], parkDelayMs: number, op
   return stateOut.view(0, stateOut.length).toBase64();
 }
 
-/** Settled entries without an edition say that it has none. Open ones do not, because a worker gets only some of them. */
-export function editionOf({ edition, settledCount, openCount }: ReturnType<Journals['of']>): number | undefined {
+/** Settled entries without a format say that the journal has format 0. Open ones do not, because a worker gets only some of them. */
+export function formatOf({ edition, settledCount, openCount }: ReturnType<Journals['of']>): number | undefined {
   return edition > 0 || (settledCount === 0 && openCount > 0) ? edition : undefined;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Under an edition, a run is undone only when its canceled children have ended, because their steps may rest on its own. The entry of
+ * In format 2027, a run is undone only when its canceled children have ended, because their steps may rest on its own. The entry of
  * a call closes at the cancellation, so a mark ENDING_CHILD names each child until its end.
  */
 import type { Value } from '../../protocol/value-types.ts';

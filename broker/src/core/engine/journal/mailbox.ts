@@ -1,4 +1,4 @@
-/** Gives the messages of a run to its receives. Without an edition, no worker says that a receive has lost a race, so timing decides that. */
+/** Gives the messages of a run to its receives. In format 0, no worker says that a receive has lost a race, so timing decides that. */
 
 import { messageDataIn, messageNameIn, messageValue, publishedName } from '../../protocol/entry-values.ts';
 import { NO_KEY } from '../../protocol/key.ts';

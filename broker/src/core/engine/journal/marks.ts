@@ -41,7 +41,7 @@ export function lacksOnlyOutcomes({ state: { journals } }: Processing, jobKey: n
   return journal.undoableCount === 0 && journal.marks('STARTED').length > 0 && journal.marks('FAILED').length === 0;
 }
 
-/** The code of the step's or call's failure that has ended the handler. Only under an edition does its mark name an entry. */
+/** The code of the step's or call's failure that has ended the handler. Only in format 2027 does its mark name an entry. */
 export function failureCodeOf({ state: { journals } }: Processing, jobKey: number): string {
   const journal = journals.of(jobKey);
   const named = journal.marks('FAILED').flatMap(([, mark]) => [journal.keyOf(mark), journal.keyOf({ ...mark, kind: 'CALL' })]);
@@ -64,7 +64,7 @@ export function markSteps(p: Processing, jobKey: number, { startedSteps, failedS
   if (failedSteps.length > 0) dropMarks(p, jobKey, 'FAILED');
   for (const step of failedSteps) {
     unmarkStep(p, jobKey, step);
-    // Without an edition, a step with an entry may run again under another name, so its mark would stay for ever.
+    // In format 0, a step with an entry may run again under another name, so its mark would stay for ever.
     if (journal().edition > 0 || !hasEntry(step)) addMark(p, jobKey, { ...step, form: 'FAILED' });
   }
   if (journal().undoing !== undefined || !journal().mayUndo) return;

@@ -1,4 +1,4 @@
-/** The pauses between the tries of a step. They are sleeps, but under an edition their run is retrying, and a manual retry ends them. */
+/** The pauses between the tries of a step. They are sleeps, but in format 2027 their run is retrying, and a manual retry ends them. */
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';

@@ -8,7 +8,7 @@ const PAUSE_MS_MAX = 60_000;
 /** Below 2, or the expected wait would have no bound but the longest pause while half of the workers fit. */
 const GROWTH = 1.5;
 
-export function editionProblem(edition: number): string {
+export function formatProblem(edition: number): string {
   return `Its journal follows the edition ${edition}, which the workers that ask for it do not know. Upgrade their SDK.`;
 }
 

@@ -14,7 +14,7 @@ export function timeOutDateOf(p: Processing, key: number, wait: Entry): number {
 }
 
 /**
- * The wait that gets a message which is offered to `offered`. Without an edition, no worker says that a wait has lost a race. It
+ * The wait that gets a message which is offered to `offered`. In format 0, no worker says that a wait has lost a race. It
  * counts as lost if the handler has opened another for the same message after a sleep, a call or a wait for something else had ended.
  */
 export function liveWaitFor(p: Processing, key: number, offered: Entry): readonly [number, Entry] {

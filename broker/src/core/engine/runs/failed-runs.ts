@@ -83,7 +83,7 @@ export function stayWithinLimit(p: Processing): void {
   const [{ bytes }, bytesMax] = [failedRuns.totals, failedRunBytesMax(p.config)];
   if (bytes > WARNING_SHARE * bytesMax) p.effects.push({ kind: 'failedRunsPileUp', bytes, bytesMax });
   while (failedRuns.totals.bytes > bytesMax) {
-    const row = failedRuns.oldestWithoutEdition();
+    const row = failedRuns.oldestOfFormat0();
     if (row === undefined) return;
     drop(p, row);
   }

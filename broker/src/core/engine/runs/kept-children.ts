@@ -34,7 +34,7 @@ export function retriedJournal(p: Processing, jobKey: number, fromStep: string):
   const rowsOf = (rows: readonly (readonly [number, Entry])[]): Entry[] => rows.map(([, row]) => row);
   const children = new Set(rowsOf(journal.marks('KEPT_CHILD')).map(({ name }) => name));
   const parts = {
-    hasEdition: journal.edition > 0,
+    hasFormat: journal.edition > 0,
     settled: journal.settledAfter(0),
     unsettled: rowsOf([...journal.open(), ...journal.marks('STARTED')]),
     wasCutOff: mayBeInStep(p, jobKey),
@@ -152,7 +152,7 @@ export function forgetPassedChildren(p: Processing, next: Entry): void {
   for (const [key, mark] of journal.marks('KEPT_CHILD')) {
     const call = journals.entries.get(journal.keyOf({ ...callOfKeptChild(mark.name), kind: 'CALL' }))?.value;
     if (call === undefined || call.order === 0) continue;
-    // Without an edition, a retry also reopens a call that only another failure follows. So only a step is sure to stay.
+    // In format 0, a retry also reopens a call that only another failure follows. So only a step is sure to stay.
     if (journal.edition > 0 ? call.order <= next.openedAfter : next.kind === 'STEP' && call.endTime <= next.startTime) dropMark(p, key);
   }
 }

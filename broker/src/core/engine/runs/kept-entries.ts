@@ -10,7 +10,7 @@ type Row = Settled & Pick<Entry, 'occurrence' | 'order' | 'openedAfter'> & { rea
 
 /** The rows of a journal. `unsettled` are its open entries and the marks of started steps. */
 interface RetriedJournal<E> {
-  readonly hasEdition: boolean;
+  readonly hasFormat: boolean;
   readonly settled: readonly E[];
   readonly unsettled: readonly Pick<Entry, 'openedAfter'>[];
   /** A step may have begun that has no entry. */
@@ -31,9 +31,9 @@ export interface Retried<E> {
 }
 
 export function keptEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): Retried<E> | Problem {
-  // A handler that has failed at something later has accepted the outcomes. Under an edition, the journal says that exactly.
+  // A handler that has failed at something later has accepted the outcomes. In format 2027, the journal says that exactly.
   const mayReopen = (fanOut: E): boolean =>
-    journal.hasEdition ||
+    journal.hasFormat ||
     (journal.causes.length === 0 && !journal.settled.some(({ order, startTime }) => order > fanOut.order && startTime >= fanOut.endTime));
   const marks = journal.settled.map((entry) => {
     const outcomes = fromStep === '' ? journal.outcomeMarksOf(entry) : undefined;
@@ -50,8 +50,8 @@ export function keptEntries<E extends Row>(journal: RetriedJournal<E>, fromStep:
 }
 
 function stayingEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): readonly E[] | Problem {
-  const { hasEdition, settled } = journal;
-  if (!hasEdition) return fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
+  const { hasFormat, settled } = journal;
+  if (!hasFormat) return fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
   if (fromStep === '') return withoutUnhandledFailures(journal);
   const before = entriesBefore(settled, fromStep);
   if (isProblem(before)) return before;

@@ -46,7 +46,7 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const problem =
     `${LOST_ITS_LEASE} ${lostLeases === 1 ? 'once' : `${lostLeases} times in a row`}: its worker stopped or stood still without an outcome. ` +
     `The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run '${retry}'.`;
-  // Under the edition, a release that crashes its workers must not undo healthy runs.
+  // In format 2027, a release that crashes its workers must not undo healthy runs.
   const stop = p.state.journals.of(key).edition > 0 && needsUndo(p, key) ? raiseIncident : exhaustJob;
   stop(context, failure(NO_RETRIES[job.jobKind], problem), key);
   return event;

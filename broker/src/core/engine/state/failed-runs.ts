@@ -27,7 +27,7 @@ interface Totals {
   readonly count: number;
   /** Those that were retried. */
   readonly links: number;
-  /** The job types that have runs of an edition. */
+  /** The job types that have runs of format 2027. */
   readonly types: number;
 }
 
@@ -37,7 +37,7 @@ const ENTRY_OVERHEAD_BYTES = 128;
 
 const TOTALS = 'totals';
 const NO_TOTALS: Totals = { lastKey: 0, bytes: 0, count: 0, links: 0, types: 0 };
-const WITHOUT_EDITION = 0;
+const OF_FORMAT_0 = 0;
 const NOT_RETRIED = 1;
 const RETRIED = 2;
 
@@ -45,7 +45,7 @@ export class FailedRuns {
   readonly table: Table<number, FailedRunRow>;
   readonly paged: PagedRows<number, FailedRunRow>;
   readonly expiries: DueIndex<FailedRunRow>;
-  /** Beside the totals, the bytes that the runs of an edition have, for each job type. */
+  /** Beside the totals, the bytes that the runs of format 2027 have, for each job type. */
   readonly #totals: Table<string, Partial<Totals>>;
   readonly #byRun: PagedIndex<number, FailedRunRow>;
   readonly #byId: PagedIndex<string, FailedRunRow>;
@@ -60,7 +60,7 @@ export class FailedRuns {
     this.#byRun = new PagedIndex(this.paged, ({ value }) => [value.processInstanceKey]);
     this.#byId = new PagedIndex(this.paged, ({ value }) => (value.isOutdated || value.view.businessId === '' ? [] : [nameOf(idOf(value))]));
     this.#inOrder = new PagedIndex(this.paged, ({ value }) =>
-      value.nextKey >= 0n ? [RETRIED] : value.options.edition === 0 ? [WITHOUT_EDITION, NOT_RETRIED] : [NOT_RETRIED],
+      value.nextKey >= 0n ? [RETRIED] : value.options.edition === 0 ? [OF_FORMAT_0, NOT_RETRIED] : [NOT_RETRIED],
     );
   }
 
@@ -68,7 +68,7 @@ export class FailedRuns {
     return (this.#totals.get(TOTALS) as Totals | undefined) ?? NO_TOTALS;
   }
 
-  /** What the runs of an edition weigh that have this job type. */
+  /** What the runs of format 2027 weigh that have this job type. */
   bytesOfType(type: JobType): number {
     return this.#totals.get(nameOf({ ...type, businessId: '' }))?.bytes ?? 0;
   }
@@ -87,8 +87,8 @@ export class FailedRuns {
     return this.#rowOf(this.#inOrder.first(NOT_RETRIED));
   }
 
-  oldestWithoutEdition(): FailedRunRow | undefined {
-    return this.#oldest(WITHOUT_EDITION);
+  oldestOfFormat0(): FailedRunRow | undefined {
+    return this.#oldest(OF_FORMAT_0);
   }
 
   oldestLink(): FailedRunRow | undefined {

@@ -8,7 +8,8 @@ const HOUR_MS = 3_600_000;
 /** Those who wait for a result or watch a run must see its end, so neither a size nor a run's `keep` takes it sooner. Milliseconds. */
 export const RUN_KEEP_MS_MIN = 30_000;
 
-export const EDITION = 2027;
+/** The format of the values and journals of today's runs. Records and the contract call it `edition`. Older callers have format 0. */
+export const FORMAT = 2027;
 
 /** In the order of their numbers in the contract. RESTART is that of a retry: it fails unless the run with the id has ended. */
 export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as const;
@@ -83,7 +84,7 @@ export const runOptions = shape({
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** The options of a run whose caller gives none. The initial ones are those of callers with format 0. */
-export const DEFAULT_RUN_OPTIONS: RunOptions = runOptions.complete({ failsWhenExhausted: true, edition: EDITION });
+export const DEFAULT_RUN_OPTIONS: RunOptions = runOptions.complete({ failsWhenExhausted: true, edition: FORMAT });
 
 /** The same for each value of `unsetOptions`. */
 export const DEFAULTS_BY_UNSET: readonly RunOptions[] = Array.from({ length: UNSET.all + 1 }, (_, unsetOptions) =>
@@ -112,8 +113,8 @@ export type JobOptions = FieldValue<typeof jobOptions>;
 /** Why a job cannot have these options; undefined if it can. */
 export function jobOptionsProblem(options: JobOptions): string | undefined {
   if (options.attempts < 1) return `Expected at least 1 attempt, but there are ${options.attempts}`;
-  if (options.edition !== 0 && options.edition !== EDITION)
-    return `Expected the format ${EDITION} or 0 in 'edition', but it is ${options.edition}: a later one needs a newer broker`;
+  if (options.edition !== 0 && options.edition !== FORMAT)
+    return `Expected the format ${FORMAT} or 0 in 'edition', but it is ${options.edition}: a later one needs a newer broker`;
   const negative = (['delayMs', 'debounceMs', 'keepIdMs'] as const).find((name) => options[name] < 0);
   if (negative !== undefined) return `Expected a ${negative.slice(0, -2)} of 0 ms or more, but it is ${options[negative]} ms`;
   if (Math.min(options.keepCompletedMs, options.keepFailedMs) < -1)

@@ -97,7 +97,7 @@ export const journalEntry = valueType({
     dueDate: int(-1),
     /** Of an open call, and of an ENDING_CHILD. */
     calledInstanceKey: key(),
-    /** Of a wait: how many entries had settled when it was opened. Under an edition, of any entry: how many its handler had been given. */
+    /** Of a wait: how many entries had settled when it was opened. In format 2027, of any entry: how many its handler had been given. */
     openedAfter: since(4, int(0)),
     form,
     /** Of an open receive. */

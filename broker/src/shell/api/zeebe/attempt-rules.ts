@@ -19,7 +19,7 @@ export function attemptRulesOf(call: object): AttemptRules | Refusal | undefined
   if (rules === undefined || isProblem(rules) || journalEdition === undefined) return rules;
   return /^\d{4}$/.test(journalEdition)
     ? { ...rules, edition: Number(journalEdition) }
-    : refuse(status.INVALID_ARGUMENT, `the header ${JOURNAL_EDITION_HEADER} is not valid: send the year of an edition`);
+    : refuse(status.INVALID_ARGUMENT, `the header ${JOURNAL_EDITION_HEADER} is not valid: send the number of a format, such as 2027`);
 }
 
 /** Parses the value of the header about lost leases alone. Undefined if the header is missing. */

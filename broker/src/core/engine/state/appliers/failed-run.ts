@@ -2,7 +2,7 @@
 import { documentOfVariables } from '../../../protocol/document.ts';
 import { NO_KEY } from '../../../protocol/key.ts';
 import type { failedRun } from '../../../protocol/values/failed-run.ts';
-import { EDITION } from '../../../protocol/values/job-options.ts';
+import { FORMAT } from '../../../protocol/values/job-options.ts';
 import { isOutdatedBy } from '../../../protocol/values/run.ts';
 import { packOutcomes } from '../fan-out-outcomes.ts';
 import { taskOfRun } from '../run-state.ts';
@@ -38,7 +38,7 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
       ...run,
       view: { ...run.view, unreadMessages: run.view.unreadMessages + entries.length },
       // Only this row has the message, so the limit must not drop it.
-      options: { ...run.options, edition: EDITION },
+      options: { ...run.options, edition: FORMAT },
       entries: [...run.entries, ...entries],
       hasLateMail: true,
     });

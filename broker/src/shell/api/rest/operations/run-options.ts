@@ -3,7 +3,7 @@
  * and how long the history keeps it. `edition` is the format of a run, which is always the current one here.
  */
 import type { JobOptions } from '@millrace/proto/v1/jobs';
-import { EDITION } from '../../../../core/protocol/values/job-options.ts';
+import { FORMAT } from '../../../../core/protocol/values/job-options.ts';
 import { enumValue, integer, optional } from '../shape.ts';
 
 export const endMembers = {
@@ -18,7 +18,7 @@ type EndMembers = { readonly [Name in keyof typeof endMembers]: ReturnType<(type
 export function endToWire({ onExhausted, keepCompletedMs, keepFailedMs }: EndMembers): Omit<JobOptions, 'priority'> {
   const [completed, failed] = [keepCompletedMs, keepFailedMs].map((ms) => (ms === undefined ? undefined : BigInt(ms)));
   const end = { failWhenExhausted: onExhausted !== 'incident', endIsDefault: onExhausted === undefined };
-  return { ...end, keepCompletedMs: completed, keepFailedMs: failed, edition: EDITION };
+  return { ...end, keepCompletedMs: completed, keepFailedMs: failed, edition: FORMAT };
 }
 
 export function jobOptionsToJson({ attempts, priority, failWhenExhausted, edition: _format, ...times }: JobOptions): object {

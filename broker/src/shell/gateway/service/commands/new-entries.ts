@@ -6,7 +6,7 @@ import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-defi
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { EDITION, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { FORMAT, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { fanOutPlan, type NewEntry, newEntry } from '../../../../core/protocol/values/journal.ts';
 import { jobOptionsOf, unsetOptionsOf } from '../requests/job-options.ts';
 import { JsonScan } from '../requests/json-scan.ts';
@@ -73,8 +73,8 @@ function checkedEntry(given: proto.NewEntry): NewEntry | Refusal {
   entry.name = name;
   entry.occurrence = occurrence;
   const { race, beganAfter = -1 } = given;
-  const edition = entry.hasUndo && given.edition === FORMAT_OF_CALL_WITH_UNDO ? EDITION : (given.edition ?? 0);
-  if (edition !== 0 && edition !== EDITION) return invalid(`its edition must be ${EDITION}: a later one needs a newer broker`);
+  const edition = entry.hasUndo && given.edition === FORMAT_OF_CALL_WITH_UNDO ? FORMAT : (given.edition ?? 0);
+  if (edition !== 0 && edition !== FORMAT) return invalid(`its edition must be ${FORMAT}: a later one needs a newer broker`);
   entry.edition = edition;
   if (edition !== 0) entry.beganAfter = beganAfter;
   if (race === undefined) return entry;

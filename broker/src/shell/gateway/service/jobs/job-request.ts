@@ -4,7 +4,7 @@ import { TenantFilter } from '@millrace/proto/gateway';
 import type { AttemptRules } from '@millrace/proto/v1/job_stream';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { EDITION } from '../../../../core/protocol/values/job-options.ts';
+import { FORMAT } from '../../../../core/protocol/values/job-options.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { JobSelection } from '../context/job-source.ts';
@@ -60,7 +60,7 @@ export function jobSubscription(
     tenantIds,
     ...(request.withLease === true && { withLease: true }),
     ...(request.attempts !== undefined && { lostLeasesMax: request.attempts.lostLeasesMax }),
-    ...((request.attempts?.edition ?? 0) >= EDITION && { servesEdition: true }),
+    ...((request.attempts?.edition ?? 0) >= FORMAT && { servesEdition: true }),
     caller,
   };
 }

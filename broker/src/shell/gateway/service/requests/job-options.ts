@@ -1,6 +1,6 @@
 /** Converts the `JobOptions` of the contract to those of the records, and back. Enqueues, calls, schedules and retries share it. */
 import type { JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
-import { EDITION, type JobOptions, jobOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
+import { FORMAT, type JobOptions, jobOptions, UNSET } from '../../../../core/protocol/values/job-options.ts';
 import { durationMs } from './request-fields.ts';
 
 /** Completes the options with their defaults. `jobOptionsProblem` checks them. */
@@ -19,7 +19,7 @@ export function jobOptionsOf(options: WireOptions | undefined, queue = ''): JobO
     keepCompletedMs: keptMs(options.keepCompletedMs),
     keepFailedMs: keptMs(options.keepFailedMs),
     edition: options.edition ?? 0,
-    unsetOptions: options.edition === EDITION ? unsetOptionsOf(options) : 0,
+    unsetOptions: options.edition === FORMAT ? unsetOptionsOf(options) : 0,
     queue,
   });
 }

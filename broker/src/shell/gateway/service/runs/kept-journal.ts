@@ -140,7 +140,7 @@ function keptOf(
   const isFromEnd =
     fromStep === '' || (stopped !== undefined && isNamed(stopped, fromStep) && !settled.some((one) => isNamed(one, fromStep)));
   const journal = {
-    hasEdition: own.some((entry) => hasForm(entry, 'EDITION')),
+    hasFormat: own.some((entry) => hasForm(entry, 'EDITION')),
     settled: timed,
     unsettled: own.flatMap(({ order, openedAfter = 0 }) => (order === null ? { openedAfter } : [])),
     wasCutOff,

@@ -7,7 +7,7 @@ import type { ContestedBucket } from '../../../../core/engine/state/job-lanes.ts
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { GATEWAY_LEVEL } from '../../../../core/protocol/values/job.ts';
-import { EDITION } from '../../../../core/protocol/values/job-options.ts';
+import { FORMAT } from '../../../../core/protocol/values/job-options.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import { TransientMap } from '../../../platform/transient-map.ts';
 import type { ActivatedJob, Answer, JobDemand, JobSubscription } from '../partition.ts';
@@ -187,7 +187,7 @@ export class JobDispatch {
       withLease,
       isTokenOptional: withLease && waiter.subscription.isTokenOptional === true,
       lostLeasesMax: waiter.subscription.lostLeasesMax ?? -1,
-      journalEdition: servesEdition ? EDITION : 0,
+      journalEdition: servesEdition ? FORMAT : 0,
       gateway: (this.#parts.level?.() ?? 0) >= GATEWAY_LEVEL ? (waiter.subscription.gateway ?? 0) : 0,
       leavesUnfit: !servesEdition && waiter.group.hasFitting,
     });

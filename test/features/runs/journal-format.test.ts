@@ -1,11 +1,11 @@
-/** The engine's rules for the edition of a journal, handing back, races, marks and retries. */
+/** The engine's rules for the format of a journal, handing back, races, marks and retries. */
 import { describe, expect, test } from 'vitest';
 import { sleep, step, wait } from '../../../broker/src/core/engine/testing/journal.suite.ts';
-import { EDITION } from '../../../broker/src/core/protocol/values/job-options.ts';
+import { FORMAT } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { type NewEntry, RETRIED } from '../../../broker/src/core/protocol/values/journal.ts';
 import { type Attempt, callJob, part, RunEngines, receive, restart, UNDO, UNDONE, undoable } from './run-engines.ts';
 
-const ruled = (entry: NewEntry, beganAfter = -1): NewEntry => ({ ...entry, edition: EDITION, beganAfter });
+const ruled = (entry: NewEntry, beganAfter = -1): NewEntry => ({ ...entry, edition: FORMAT, beganAfter });
 const racing = (entry: NewEntry, races = ['race'], decidesRace = true): NewEntry => ({ ...ruled(entry), races, decidesRace });
 const failed = (name: string, more: Partial<NewEntry> = {}): NewEntry => step(name, '', { isFailed: true, failureType: 'Error', ...more });
 const named = (name: string, occurrence = 1) => [{ name, occurrence }];
@@ -23,10 +23,10 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     run.park(second, ruled(sleep('nap', 500)), ruled(receive('mail')));
     run.move();
     const { journal, seen } = run.attempt();
-    expect([journal.edition, seen, journal.open?.entries.map(({ name }) => name)]).toEqual([EDITION, ['nap'], ['mail']]);
+    expect([journal.edition, seen, journal.open?.entries.map(({ name }) => name)]).toEqual([FORMAT, ['nap'], ['mail']]);
   });
 
-  test('says that a journal with only an open entry has no edition', () => {
+  test('says that a journal with only an open entry has format 0', () => {
     const run = new RunEngines(mode);
     const job = run.attempt();
     run.write(job, [sleep('nap', 1e9)]);
@@ -35,7 +35,7 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     expect(run.attempt().journal.edition).toBe(0);
   });
 
-  test('is not given to a worker without the edition, and uses no attempt for that', () => {
+  test('is not given to a worker of format 0, and uses no attempt for that', () => {
     const run = new RunEngines(mode, { attempts: 1 });
     run.park(run.attempt(), ruled(sleep('nap', 500)));
     run.move();
@@ -160,8 +160,8 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
   });
 
   test.each([
-    ['is not undone under the edition', ruled, false],
-    ['is undone without the edition', (entry: NewEntry) => entry, true],
+    ['is not undone in format 2027', ruled, false],
+    ['is undone in format 0', (entry: NewEntry) => entry, true],
   ])('that keeps crashing its workers %s', (_, rules, isUndone) => {
     const run = new RunEngines(mode, { failsWhenExhausted: true });
     const [job] = run.offered('work', { lostLeasesMax: 1, timeout: 500 });
@@ -185,7 +185,7 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
   test('reopens a failure with all its tries, although a sibling has ended later', () => {
     const tries = [failed('credit', { value: RETRIED }), sleep('credit', 0), failed('credit', { occurrence: 2 }), step('sibling')];
     const [run] = failAndRetry([ruled(step('debit'), 0), ...tries.map((entry) => ruled(entry, 1))], 'other');
-    expect(run.attempt()).toMatchObject({ seen: ['debit', 'sibling'], journal: { edition: EDITION } });
+    expect(run.attempt()).toMatchObject({ seen: ['debit', 'sibling'], journal: { edition: FORMAT } });
   });
 
   test('keeps an earlier sleep with the name of the failed step', () => {

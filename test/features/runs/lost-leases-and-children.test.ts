@@ -1,11 +1,11 @@
-/** What the engine does for runs of the edition around lost leases, retried steps and children. */
+/** What the engine does for runs of format 2027 around lost leases, retried steps and children. */
 import { describe, expect, test } from 'vitest';
 import { sleep, step } from '../../../broker/src/core/engine/testing/journal.suite.ts';
-import { EDITION } from '../../../broker/src/core/protocol/values/job-options.ts';
+import { FORMAT } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { type NewEntry, RETRIED } from '../../../broker/src/core/protocol/values/journal.ts';
 import { type Attempt, callJob, part, RunEngines, UNDO, UNDONE, undoable } from './run-engines.ts';
 
-const ruled = (entry: NewEntry, beganAfter = -1): NewEntry => ({ ...entry, edition: EDITION, beganAfter });
+const ruled = (entry: NewEntry, beganAfter = -1): NewEntry => ({ ...entry, edition: FORMAT, beganAfter });
 const failed = (name: string, more: Partial<NewEntry> = {}): NewEntry =>
   ruled(step(name, '', { isFailed: true, failureType: 'Error', failureMessage: 'down', ...more }), 0);
 const isInterrupted = ({ customHeaders }: Attempt): boolean => 'millrace:interrupted' in customHeaders;

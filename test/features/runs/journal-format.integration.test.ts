@@ -1,4 +1,4 @@
-/** Tests the edition of a journal through the gateway and the history, with calls on the wire. */
+/** Tests the format of a journal through the gateway and the history, with calls on the wire. */
 import { credentials, Metadata } from '@grpc/grpc-js';
 import { startInProcessBroker } from '@millrace/broker/in-process';
 import { createClient } from '@millrace/client';
@@ -8,13 +8,13 @@ import { RunFilter, RunsClient } from '@millrace/proto/v1/runs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { all } from './calls.ts';
 
-const EDITION = 2027;
+const FORMAT = 2027;
 type Write = Partial<Pick<WriteJournalRequest, 'park' | 'handBack'>> & { readonly entries?: readonly object[]; readonly marks?: object };
 
 const step = (name: string, beganAfter: number, isFailed = false): object => ({
   name,
   occurrence: 1,
-  edition: EDITION,
+  edition: FORMAT,
   beganAfter,
   step: isFailed ? { failure: { type: 'Error' } } : { value: '1' },
 });
@@ -36,7 +36,7 @@ async function open() {
     return (await all<ActivateJobsResponse>(gateway.activateJobs(request, headers))).flatMap(({ jobs }) => jobs);
   };
   const attempt = async (type = 'order') => {
-    const [job] = await poll(type, EDITION, 30_000n);
+    const [job] = await poll(type, FORMAT, 30_000n);
     if (job === undefined) throw new Error(`Expected a job of type ${type}, but there is none`);
     const headers = JSON.parse(job.customHeaders) as Record<string, string>;
     const journal = JournalState.decode(Buffer.from(headers['millrace:journal'] ?? '', 'base64'));
@@ -67,7 +67,7 @@ test('a run without a fitting worker is shown and counted, until one goes on', {
   const first = await attempt();
   await expect(first.write({ entries: [{ ...step('pay', 0), edition: 2030 }] })).rejects.toThrow('newer broker');
   await expect(first.write({ handBack: '' })).rejects.toThrow('needs a reason');
-  expect([(await first.write({})).edition, (await first.write({ entries: [step('pay', 0)] })).edition]).toEqual([0, EDITION]);
+  expect([(await first.write({})).edition, (await first.write({ entries: [step('pay', 0)] })).edition]).toEqual([0, FORMAT]);
   expect(await first.write({ handBack: 'no patch' })).toMatchObject({ parked: true });
   expect(await listed()).toMatchObject([{ state: 2, waitingFor: 'no fitting worker', error: 'no patch' }]);
   await vi.waitFor(async () => {
@@ -75,7 +75,7 @@ test('a run without a fitting worker is shown and counted, until one goes on', {
     expect(await listed()).toMatchObject([{ state: 2, waitingFor: 'no fitting worker', error: expect.stringContaining('Upgrade') }]);
   }, 30_000);
   expect(await (await fetch(`http://${broker.managementAddress}/metrics`)).text()).toMatch(/no_fitting_worker_total\{type="order"\} [2-9]/);
-  expect(await attempt()).toMatchObject({ edition: EDITION, names: ['pay'] });
+  expect(await attempt()).toMatchObject({ edition: FORMAT, names: ['pay'] });
   expect(await listed()).toMatchObject([{ state: 3, waitingFor: undefined }]);
 });
 
@@ -84,18 +84,18 @@ test('the retry of a run that has ended keeps its rules, and no handled failure 
   const { key } = await client.enqueue('order', {}, { onExhausted: 'fail' });
   const first = await attempt();
   const race = { names: ['race'], decides: true };
-  const loser = { name: 'limit', occurrence: 1, edition: EDITION, race, sleep: { durationMs: 3_600_000n } };
+  const loser = { name: 'limit', occurrence: 1, edition: FORMAT, race, sleep: { durationMs: 3_600_000n } };
   await first.write({ entries: [loser, { ...step('debit', 0), race }, step('credit', 2, true), step('refund', 3)] });
   await first.write({ marks: { failed: [{ name: 'credit', occurrence: 1 }] } });
   await first.fail();
   await expect(client.runs.retry(key)).rejects.toThrow('fromStep');
   const retried = await client.runs.retry(key, { fromStep: 'credit' });
   const second = await attempt();
-  expect(second).toMatchObject({ edition: EDITION, names: ['debit', 'limit'] });
+  expect(second).toMatchObject({ edition: FORMAT, names: ['debit', 'limit'] });
   await second.write({ entries: [step('credit', 2)] });
   await client.completeJob({ jobKey: String(second.job.key) });
   await client.runs.retry(retried.key, { fromStep: 'credit' });
-  expect(await attempt()).toMatchObject({ edition: EDITION, names: ['debit', 'limit'] });
+  expect(await attempt()).toMatchObject({ edition: FORMAT, names: ['debit', 'limit'] });
 });
 
 test('the retry of a caller that has ended continues its failed children, and repeats no others', { timeout: 120_000 }, async () => {
@@ -118,7 +118,7 @@ test('the retry of a caller that has ended continues its failed children, and re
   await expect.poll(failures, { timeout: 20_000 }).toEqual([0, 0]);
   await (await attempt()).write({ entries, park: true });
   const again = await attempt('pay');
-  expect(again).toMatchObject({ id: child.id, names: ['charge'], edition: EDITION });
+  expect(again).toMatchObject({ id: child.id, names: ['charge'], edition: FORMAT });
   await client.completeJob({ jobKey: String(again.job.key) });
   expect((await attempt()).names).toEqual(['all']);
 });
