@@ -45,8 +45,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
   const { failedRunKeepMs = KEEP_MS_DEFAULT, partition } = p.config;
   const { tenantId, bpmnProcessId, priority, backoffFromMs, backoffToMs, wasCutOff, run: own } = run.job.value;
-  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, edition, unsetOptions, firstEnqueuedAt } = own;
-  const keeps = { keepIdMs, keepCompletedMs, keepFailedMs, edition, unsetOptions, firstEnqueuedAt };
+  const { keepFailedMs } = own;
   const view = { ...viewOfRun(p, run, false), state: 'FAILED', error, isUndoing: false } as const;
   const id = { tenantId, bpmnProcessId, businessId: view.businessId, idInSequence: view.idInSequence };
   // Runs with one id can overlap, and then the later one may have failed first.
@@ -59,7 +58,8 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
     view,
     endedAt: p.nowMs,
     expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : Math.min(keepFailedMs, failedRunKeepMs)),
-    options: jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs, failsWhenExhausted, ...keeps }),
+    // The view has the queue.
+    options: jobOptions.complete({ ...own, priority, backoffFromMs, backoffToMs, queue: '' }),
     jobId: jobIdOf(partition, run.jobKey, run.job.value),
     wasCutOff,
     isSuperseded: isOutdated || hasOpenSuccessor(p, id, view, key),

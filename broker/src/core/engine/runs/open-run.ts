@@ -52,6 +52,8 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
   const [state, job, creation] = [stateOfRun(p, run), run.job?.value, creations.get(key)?.value];
   const incident = state === 'FAILED' ? incidents.table.get(incidents.ofJob(run.jobKey))?.value : undefined;
   return runView.complete({
+    // The view takes the options for which it has a field.
+    ...job?.run,
     type: p.models.element(processDefinitionKey, JOB_TASK_ID).name,
     tenantId,
     state,
@@ -68,7 +70,6 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
       attempt: job.attempt,
       error: (incident ?? job).errorMessage,
       enqueuedAt: job.enqueuedAt,
-      queue: job.run.queue,
       idInSequence: job.run.isInSequence ? job.run.id : '',
     }),
   });

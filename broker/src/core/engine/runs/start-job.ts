@@ -113,20 +113,10 @@ export function runOptionsOf(options: JobOptions, id: string): RunOptions {
     if (hasRunDefaults(options, DEFAULT_RUN_OPTIONS)) return DEFAULTS_BY_UNSET[options.unsetOptions] ?? DEFAULT_RUN_OPTIONS;
     if (hasRunDefaults(options) && options.unsetOptions === 0) return runOptions.initial;
   }
-  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
-  return runOptions.complete({
-    id: id || inner,
-    isInSequence: inner !== '',
-    attempts,
-    failsWhenExhausted,
-    edition: options.edition,
-    unsetOptions: options.unsetOptions,
-    firstEnqueuedAt: options.firstEnqueuedAt,
-    keepIdMs,
-    keepCompletedMs,
-    keepFailedMs,
-    queue,
-  });
+  const run = runOptions.copy(runOptions.complete(options));
+  run.id = id || inner;
+  run.isInSequence = inner !== '';
+  return run;
 }
 
 /** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */

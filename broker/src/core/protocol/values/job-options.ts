@@ -17,6 +17,17 @@ export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as cons
 /** The bits of `unsetOptions`: what the caller has left to the definition of a worker. The contract has the same. */
 export const UNSET = { attempts: 1, backoff: 2, end: 4, all: 7 } as const;
 
+/**
+ * Declare a new option of a run here, at the end, as a number, a text or a flag. Both shapes below end with these fields. So the job
+ * keeps the option, and a failed run, the history and a retry have it, without further code.
+ */
+export const appendedOptions = {
+  /** Bits of {@link UNSET}. In the command JOB FAIL: the options that the worker's definition sets, with their values beside it. */
+  unsetOptions: hintSince(6, int()),
+  /** Of a retry: when the first of its runs was enqueued. It gets the early messages since then. */
+  firstEnqueuedAt: hintSince(6, int(-1)),
+};
+
 export const jobOptions = shape({
   attempts: int(ATTEMPTS_DEFAULT),
   backoffFromMs: int(1_000),
@@ -52,9 +63,7 @@ export const jobOptions = shape({
   keptUntilMs: since(5, int(-1)),
   /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
   inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: enumValue(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
-  unsetOptions: hintSince(6, int()),
-  /** Of a retry: when the first of its runs was enqueued. It gets the early messages since then. */
-  firstEnqueuedAt: hintSince(6, int(-1)),
+  ...appendedOptions,
 });
 
 /** The options that the job of a run keeps, so that they move and are paged out with it. */
@@ -76,9 +85,7 @@ export const runOptions = shape({
   isInSequence: since(5, flag()),
   /** That of its caller; 0: none. */
   edition: since(5, int()),
-  /** Of the command FAIL: those that the worker's definition sets, with the values here and in the backoff of the job. */
-  unsetOptions: hintSince(6, int()),
-  firstEnqueuedAt: since(6, int(-1)),
+  ...appendedOptions,
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
@@ -91,21 +98,14 @@ export const DEFAULTS_BY_UNSET: readonly RunOptions[] = Array.from({ length: UNS
   runOptions.complete({ ...DEFAULT_RUN_OPTIONS, unsetOptions }),
 );
 
-/** Whether all but the id and `unsetOptions` are as in `defaults`. */
-export function hasRunDefaults(
-  options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>,
-  defaults = runOptions.initial,
-): boolean {
-  return (
-    options.failsWhenExhausted === defaults.failsWhenExhausted &&
-    options.edition === defaults.edition &&
-    options.attempts === defaults.attempts &&
-    options.keepIdMs === defaults.keepIdMs &&
-    options.queue === '' &&
-    options.keepCompletedMs < 0 &&
-    options.keepFailedMs < 0 &&
-    options.firstEnqueuedAt < 0
-  );
+type KeptOption = keyof JobOptions & keyof RunOptions;
+
+const COMPARED = Object.keys(runOptions.fields).filter((name) => name in jobOptions.fields && name !== 'unsetOptions') as KeptOption[];
+
+/** Whether the options that a caller gives and its run keeps are as in `defaults`. `unsetOptions` does not count. */
+export function hasRunDefaults(options: Pick<RunOptions, KeptOption>, defaults = runOptions.initial): boolean {
+  for (const name of COMPARED) if (options[name] !== defaults[name]) return false;
+  return true;
 }
 
 export type JobOptions = FieldValue<typeof jobOptions>;

@@ -8,21 +8,6 @@ export const runStateNumber = (state: RunState): number => RUN_STATES.indexOf(st
 /** Added to the stored state of a run that waits for a fitting worker. It is above all states. */
 export const LACKS_WORKER = 16;
 
-/** The JSON of the field `options`. It has no names, because each run of a definition with options stores it. */
-export type StoredRunOptions = readonly [
-  attempts: number,
-  backoffFromMs: number,
-  backoffToMs: number,
-  failsWhenExhausted: boolean,
-  keepIdMs: number,
-  keepCompletedMs: number,
-  keepFailedMs: number,
-  idInSequence?: string,
-  edition?: number,
-  unsetOptions?: number,
-  firstEnqueuedAt?: number,
-];
-
 export const runs = {
   processInstanceKey: key,
   processDefinitionId: text,
@@ -60,7 +45,7 @@ export const runs = {
   parentProcessInstanceKey: nullable(key),
   /** The key with which it goes on after a move or a retry. Empty: it has failed, and the retry of a caller has superseded it. */
   nextKey: nullable(key),
-  /** See {@link StoredRunOptions}. Null: it has the defaults, or is from before feature level 4. */
+  /** `unpackRunOptions` reads it. Null: it has the defaults, or is from before feature level 4. */
   options: nullable(text),
   jobKey: nullable(key),
   tenantId: text,

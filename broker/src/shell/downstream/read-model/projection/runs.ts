@@ -2,6 +2,7 @@
 
 import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
+import { packRunOptions } from '../../../../core/protocol/packed-run-options.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
 import {
@@ -10,12 +11,10 @@ import {
   hasRunDefaults,
   jobOptions,
   RUN_KEEP_MS_MIN,
-  type RunOptions,
 } from '../../../../core/protocol/values/job-options.ts';
 import { isOutdatedBy } from '../../../../core/protocol/values/run.ts';
 import { HAS_REMOVED_RUNS } from '../meta.ts';
 import { supersedeEarlierRuns, supersedeRun } from '../retention.ts';
-import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import type { Projection } from './projection.ts';
@@ -25,7 +24,7 @@ import type { Tables } from './tables.ts';
 type Job = RecordOf<'JOB'>;
 type Backoff = Pick<Job['value'], 'backoffFromMs' | 'backoffToMs'>;
 
-const DEFAULT_TEXTS = DEFAULTS_BY_UNSET.map((run) => optionsText(run, jobOptions.initial));
+const DEFAULT_TEXTS = DEFAULTS_BY_UNSET.map((run) => packRunOptions(run, jobOptions.initial));
 
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
@@ -123,24 +122,10 @@ export function runCanceled(tables: Tables, { value: { run, processInstanceKey }
 function keepOptions(tables: Tables, value: Job['value']): void {
   const { processInstanceKey: key, run } = value;
   const isDefault = !run.isInSequence && hasDefaultBackoff(value) && hasRunDefaults(run, DEFAULT_RUN_OPTIONS);
-  const options = (isDefault ? DEFAULT_TEXTS[run.unsetOptions] : undefined) ?? optionsText(run, value);
+  const options = (isDefault ? DEFAULT_TEXTS[run.unsetOptions] : undefined) ?? packRunOptions(run, value);
   tables.runs.create(key, { key, instance: key, expires: null, options, failed: 0, queue: run.queue || null });
 }
 
 function hasDefaultBackoff({ backoffFromMs, backoffToMs }: Backoff): boolean {
   return backoffFromMs === jobOptions.initial.backoffFromMs && backoffToMs === jobOptions.initial.backoffToMs;
-}
-
-function optionsText(run: RunOptions, { backoffFromMs, backoffToMs }: Backoff): string {
-  const options: StoredRunOptions = [
-    run.attempts,
-    backoffFromMs,
-    backoffToMs,
-    run.failsWhenExhausted,
-    run.keepIdMs,
-    run.keepCompletedMs,
-    run.keepFailedMs,
-  ];
-  const later = [run.isInSequence ? run.id : '', run.edition, run.edition === 0 ? 0 : run.unsetOptions, Math.max(0, run.firstEnqueuedAt)];
-  return JSON.stringify([...options, ...later.slice(0, later.findLastIndex(Boolean) + 1)]);
 }

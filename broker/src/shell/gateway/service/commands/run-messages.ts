@@ -2,10 +2,11 @@
 import { type Run, type RunProgress, RunState } from '@millrace/proto/v1/runs';
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
+import { unpackRunOptions } from '../../../../core/protocol/packed-run-options.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import type { JobOptions } from '../../../../core/protocol/values/job-options.ts';
 import { RUN_STATES, type RunReports, type RunView } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { readableText } from '../../../downstream/read-model/statements.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 
@@ -22,13 +23,24 @@ export function stateNames(states: readonly RunState[]): readonly RunView['state
     : refuse(status.INVALID_ARGUMENT, `Expected states out of ${RUN_STATES.join(', ')}, but one is unknown`);
 }
 
+/** What the engine's view and the history's item have under the same names. Show a new option of a run here. */
 function common(
-  { type, tenantId, state, attempt, tags }: Pick<RunView, 'type' | 'tenantId' | 'state' | 'attempt' | 'tags'>,
+  run: Pick<RunView, 'type' | 'tenantId' | 'state' | 'attempt' | 'tags' | 'idInSequence' | (keyof RunView & keyof JobOptions)>,
   businessId: string,
 ): Omit<Run, 'key' | 'hasIncident'> {
+  const { type, tenantId, state, attempt, tags, idInSequence } = run;
   // A job counts its next attempt as soon as one has failed.
   const counted = state === 'FAILED' ? Math.max(1, attempt - 1) : attempt;
-  return { type, ...namesOfRun(businessId), tenantId, state: RunState[`RUN_STATE_${state}`], attempt: counted, tags: [...tags] };
+  return {
+    type,
+    ...namesOfRun(businessId),
+    ...(idInSequence !== '' && { id: idInSequence }),
+    tenantId,
+    state: RunState[`RUN_STATE_${state}`],
+    attempt: counted,
+    tags: [...tags],
+    queue: run.queue || undefined,
+  };
 }
 
 /** `partition`: its number in keys. */
@@ -37,11 +49,9 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
   return {
     key: wireKey(partition, key),
     ...common(view, callerKey < 0 ? view.businessId : ''),
-    ...(view.idInSequence !== '' && { id: view.idInSequence }),
     waitingFor: view.lacksWorker ? NO_FITTING_WORKER : undefined,
     undoing: view.isUndoing || undefined,
     unreadMessages: view.unreadMessages || undefined,
-    queue: view.queue || undefined,
     input: view.input || undefined,
     error: view.error || undefined,
     hasIncident: state === 'FAILED',
@@ -61,24 +71,16 @@ export function wholeRun(partition: number, key: number, view: RunView, reports:
   return endedAt < 0 ? run : Object.assign(run, { endedAtMs: BigInt(endedAt), result });
 }
 
-/** Empty for a run that is in no sequence, or has no id. */
-export function idInSequenceOf({ options }: Item<'runs'>): string {
-  return options === null ? '' : ((JSON.parse(options) as StoredRunOptions)[7] ?? '');
-}
-
 export function runOfItem(item: Item<'runs'>): Run {
   const { state, parentProcessInstanceKey: caller } = item;
-  const id = idInSequenceOf(item);
   const msOf = (date: string | null): bigint | undefined => (date === null ? undefined : BigInt(Date.parse(date)));
   return {
     key: BigInt(item.processInstanceKey),
-    ...common(item, caller === null ? (item.businessId ?? '') : ''),
-    ...(id !== '' && { id }),
+    ...common({ ...unpackRunOptions(item.options), ...item, queue: item.queue ?? '' }, caller === null ? (item.businessId ?? '') : ''),
     error: state === 'COMPLETED' ? undefined : (item.errorMessage ?? undefined),
     hasIncident: state === 'FAILED' && item.isOpen,
     waitingFor: item.lacksWorker ? NO_FITTING_WORKER : undefined,
     ...reportsOf(item),
-    queue: item.queue ?? undefined,
     enqueuedAtMs: msOf(item.startDate),
     dueAtMs: msOf(item.dueDate),
     endedAtMs: msOf(item.endDate),

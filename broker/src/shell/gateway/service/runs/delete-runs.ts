@@ -1,6 +1,7 @@
 /** Deletes runs that have ended, from the history and from the state. */
 import * as wire from '@millrace/proto/v1/runs';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
+import { unpackRunOptions } from '../../../../core/protocol/packed-run-options.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -8,7 +9,6 @@ import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { refusalOfScope } from '../authorization/command-limits.ts';
 import type { KeptRun } from '../commands/failed-runs.ts';
 import { deleteByKey } from '../commands/run-commands.ts';
-import { idInSequenceOf } from '../commands/run-messages.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
 import { NO_HISTORY } from '../dispatch/queries.ts';
@@ -103,7 +103,7 @@ function endedOf({ key, view, tenantId }: KeptRun): EndedRun {
 }
 
 function endedOfItem(item: Item<'runs'>): EndedRun {
-  return { ...item, idInSequence: idInSequenceOf(item) };
+  return { ...item, idInSequence: unpackRunOptions(item.options).idInSequence };
 }
 
 /** Skips a run with a child that is still open. What is left of its former keys goes first, so that a repeat of the call finds it. */

@@ -7,6 +7,7 @@ import { documentEntries } from '../../../../core/protocol/document.ts';
 import { messageNameIn, PUBLISHED_PREFIX } from '../../../../core/protocol/entry-values.ts';
 import { SEQUENCE_LENGTH_MAX } from '../../../../core/protocol/gen/bounds.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
+import { unpackRunOptions } from '../../../../core/protocol/packed-run-options.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
@@ -18,11 +19,9 @@ import { isDiscard, OPEN, type OutputItem, outputItem, PARTS_LEVEL } from '../..
 import { scheduleRoutingKey } from '../../../../core/protocol/values/schedule.ts';
 import { RunCommand, RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { FailedRuns, type KeptRun } from '../commands/failed-runs.ts';
 import { withJobDefinition } from '../commands/job-definitions.ts';
 import { askEngine, runById, type Target } from '../commands/run-commands.ts';
-import { idInSequenceOf } from '../commands/run-messages.ts';
 import type { CommandRpc } from '../context/command-rpc.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import { type Requester, submitCommand } from '../context/submit.ts';
@@ -303,7 +302,7 @@ async function sourceInHistory(run: Item<'runs'>, { fromStep, input }: Change, h
       businessId: run.businessId ?? '',
       queue: run.queue ?? '',
       input: data.input,
-      idInSequence: idInSequenceOf(run),
+      idInSequence: unpackRunOptions(run.options).idInSequence,
       enqueuedAt: Date.parse(run.startDate),
     },
     options: optionsOf(run, job),
@@ -340,30 +339,5 @@ export async function isScheduled(run: Item<'runs'>, history: RunHistory): Promi
 function optionsOf({ options }: Item<'runs'>, { priority, retries, attempt }: Item<'jobs'>): JobOptions {
   // Of a run from before feature level 4, only the count of its attempts tells that it had fewer than the default.
   if (options === null) return jobOptions.complete({ priority, attempts: Math.max(1, Math.min(ATTEMPTS_DEFAULT, retries + attempt - 1)) });
-  const [
-    attempts,
-    backoffFromMs,
-    backoffToMs,
-    failsWhenExhausted,
-    keepIdMs,
-    keepCompletedMs,
-    keepFailedMs,
-    ,
-    edition = 0,
-    unsetOptions = 0,
-    firstEnqueuedAt = -1,
-  ] = JSON.parse(options) as StoredRunOptions;
-  return jobOptions.complete({
-    priority,
-    attempts,
-    backoffFromMs,
-    backoffToMs,
-    failsWhenExhausted,
-    keepIdMs,
-    keepCompletedMs,
-    keepFailedMs,
-    edition,
-    unsetOptions,
-    firstEnqueuedAt,
-  });
+  return jobOptions.complete({ ...unpackRunOptions(options), priority });
 }

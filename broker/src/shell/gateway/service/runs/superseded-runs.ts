@@ -1,12 +1,12 @@
 /** Finds the runs that a retry must leave, because it would repeat finished work or bring back an old input. */
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
+import { unpackRunOptions } from '../../../../core/protocol/packed-run-options.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter } from '../../../downstream/read-model/queries.ts';
 import { FailedRuns, type KeptRun } from '../commands/failed-runs.ts';
 import { askEngine } from '../commands/run-commands.ts';
-import { idInSequenceOf } from '../commands/run-messages.ts';
 import type { ServiceContext } from '../context/gateway-context.ts';
 import type { Requester } from '../context/submit.ts';
 import { type Operation, operations } from '../operations/operations.ts';
@@ -81,13 +81,14 @@ async function supersededInSequences(
   retried: Filter<'runs'>,
 ): Promise<Set<Run> | Refusal> {
   const superseded = new Set<Run>();
-  for (const run of runs.filter((one) => !one.isOpen && idInSequenceOf(one) !== '')) {
+  for (const run of runs.filter((one) => !one.isOpen && unpackRunOptions(one.options).idInSequence !== '')) {
     const { processInstanceKey: key, type, tenantId, businessId, startDate } = run;
     // The state also knows of a successor that the history has deleted.
     const kept = run.state === 'FAILED' ? await failedRuns.find({ processInstanceKey: BigInt(key) }) : undefined;
     if (isProblem<Refusal>(kept)) return kept;
     const filter = { type, tenantId, businessId: businessId ?? '', startDate: { $gte: startDate }, $and: successorsOf(run, retried) };
-    const hasLater = kept?.isOutdated === true || (await hasLaterInSequence(history, filter, idInSequenceOf(run), key));
+    const hasLater =
+      kept?.isOutdated === true || (await hasLaterInSequence(history, filter, unpackRunOptions(run.options).idInSequence, key));
     if (isProblem<Refusal>(hasLater)) return hasLater;
     if (hasLater) superseded.add(run);
   }
