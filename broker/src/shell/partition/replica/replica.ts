@@ -1,6 +1,9 @@
 /**
- * The replica of a partition on this broker. It is always in one state of `replica-state.ts`. While another broker
- * leads, it applies the log. When this broker leads, a {@link PartitionLoop} processes commands on the same state.
+ * The replica of a partition on this broker. It connects Raft, the log, the store and the engine's state, and moves between the roles of
+ * follower and leader. A follower applies the committed log to its state. A leader runs a {@link PartitionLoop} on that same state.
+ *
+ * Work that changes the state outside of the loop is queued with `inTurn`, so that one task ends before the next begins. The "pin" matters
+ * only in a rolling upgrade: it names the build of the broker that must process the commands which a former leader has left without events.
  */
 
 import { offeredJobs } from '../../../core/engine/jobs/limits/job-selection.ts';
@@ -37,14 +40,13 @@ import { type ReplicaEvent, type ReplicaState, standingOf, transition } from './
 import { replicaStatus, withRemedy } from './replica-status.ts';
 import { SnapshotReceiver } from './snapshot/snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot/snapshot-transfer.ts';
+import { addStandardRetentions } from './standard-retentions.ts';
 import type { ReplicaParts } from './state/log-and-state.ts';
 import { referencedObjects } from './state/referenced-objects.ts';
 import { ReplicaContents } from './state/replica-contents.ts';
 import type { RowStore } from './state/row-store.ts';
 import { stateDigest } from './state/state-digest.ts';
 
-/** See {@link ReplicaOptions.keptLogBytes}. */
-const KEPT_LOG_BYTES = 64 * 1024 * 1024;
 /** Longest wait for another replica to take over, in milliseconds. */
 const HAND_OVER_MS_MAX = 1_500;
 
@@ -103,7 +105,13 @@ export class Replica implements Partition, CommittedLog {
     });
     this.consensus = this.#createConsensus();
     this.#receiver = new SnapshotReceiver({ options, replica: parts, consensus: this.consensus });
-    this.#addHolds();
+    addStandardRetentions(this.retentions, options, {
+      disk: this.#health.disk,
+      segmentBytes: this.log.segmentFrameBytes,
+      exportedPosition: () => this.#exportedPosition(),
+      transferredPosition: () => this.sender.keptPosition,
+      hasFollowers: () => !this.consensus.isAlone,
+    });
     this.exportSource = new LogExportSource(this, {
       lastPosition: () => this.#lastPosition,
       lastRestore: () => this.state.timeline.lastRestore,
@@ -180,7 +188,7 @@ export class Replica implements Partition, CommittedLog {
     return this.#health.diskState;
   }
 
-  /** See {@link OpenedPartition}. */
+  /** Copies the rows of the store, for the archive. They are the committed state of some seconds ago. */
   storedState(): Promise<Snapshot<Uint8Array>> {
     return this.#contents.betweenEntries(() => this.#contents.store.copy());
   }
@@ -242,7 +250,7 @@ export class Replica implements Partition, CommittedLog {
     if (this.#loop === loop) this.#stepDown(loop);
   }
 
-  /** See {@link changeMembers}. */
+  /** Changes the members of the group. Only the leader can. Resolves when the change is in force, or with the reason why it may not be. */
   async changeConfiguration(change: ConfigChange): Promise<Problem | undefined> {
     const loop = this.#loop;
     if (loop === undefined) return { problem: this.#unavailable().reason };
@@ -417,7 +425,10 @@ export class Replica implements Partition, CommittedLog {
     );
   }
 
-  /** A leader writes the pin that the builds of its replicas allow. One that waits for the pinned build asks again. */
+  /**
+   * Called on each tick of Raft. A leader writes the pin that fits the builds of its replicas. A replica that was elected, but waits for
+   * one with the pinned build, checks again whether it may lead.
+   */
   #keepPin(): void {
     const state = this.#state;
     if (this.#pin === undefined) return;
@@ -427,7 +438,7 @@ export class Replica implements Partition, CommittedLog {
     if (!this.consensus.isLeader) return;
     if (state.kind === 'following') this.#apply([]);
     if (state.kind !== 'leading') return;
-    // With a wrong clock, it has led only to end the commands of its build.
+    // Its clock is wrong, and it has led only because no other replica had the pinned build. That reason is gone.
     if (hasHeld && !handOver.holdsPin && handOver.mustYield) return void this.handOver();
     state.leader.settings.writePin(this.#pin.wanted(this.state.partition.configuration.pin, handOver.others));
   }
@@ -438,7 +449,7 @@ export class Replica implements Partition, CommittedLog {
     if (!this.consensus.isLeader) return;
     if (leader === undefined) return this.#apply([]);
     if (kind === 'leading' && this.consensus.handOver.mustYield) return void this.handOver();
-    // A group of one has no ticks.
+    // A group of one has no ticks, which would otherwise do this.
     this.#keepPin();
     leader.settings.align();
   }
@@ -447,32 +458,6 @@ export class Replica implements Partition, CommittedLog {
   #exportedPosition(): number {
     const { committedPosition } = this;
     return Math.min(committedPosition, this.#options.exportedPosition?.() ?? committedPosition);
-  }
-
-  #addHolds(): void {
-    const { keptLogBytes = KEPT_LOG_BYTES } = this.#parts.group;
-    const bytesMax = keptLogBytes + this.log.segmentFrameBytes;
-    const { disk } = this.#health;
-    const { explainExporters = () => [], alertedPosition = () => Number.MAX_SAFE_INTEGER } = this.#options;
-    this.retentions.add('exporters', { neededAfter: () => this.#exportedPosition(), explain: explainExporters });
-    this.retentions.add('alerts', {
-      neededAfter: alertedPosition,
-      get bytesMax(): number {
-        return disk.commandBytes;
-      },
-      breaksOnFullDisk: true,
-      breaksOnPurge: true,
-    });
-    this.retentions.add('transfers', { neededAfter: () => this.sender.keptPosition });
-    this.retentions.add('followers', {
-      neededAfter: () => (this.consensus.isAlone ? Number.MAX_SAFE_INTEGER : 0),
-      // Only whole segments are kept, and the newest one may have just begun. They must not take the room of new work.
-      get bytesMax(): number {
-        return Math.min(bytesMax, disk.commandBytes);
-      },
-      breaksOnFullDisk: true,
-      breaksOnPurge: true,
-    });
   }
 
   #unavailable(): Extract<Answer, { kind: 'unavailable' }> {
