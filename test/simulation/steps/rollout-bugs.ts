@@ -62,10 +62,10 @@ export const plantedBugs: readonly RolloutBug[] = [
     seed: 13,
     breaks: /the patch .* answers false/,
     member: method(Execution.prototype, 'takesPatch', function (sound, marker) {
-      const { given } = this;
-      this.given = 0;
+      const { receivedCount } = this;
+      this.receivedCount = 0;
       const answer = sound(marker);
-      this.given = given;
+      this.receivedCount = receivedCount;
       return answer;
     }),
   },
