@@ -1,4 +1,4 @@
-/** Refuses numbers that cannot be, such as NaN from a variable that the environment does not have. */
+/** Validates numeric options. It catches values such as the NaN that results from an unset environment variable. */
 
 /** Throws a RangeError unless the value is a number of at least `least`, or absent. */
 export function checkNumber(name: string, value: unknown, least = Number.NEGATIVE_INFINITY): void {
@@ -7,7 +7,7 @@ export function checkNumber(name: string, value: unknown, least = Number.NEGATIV
   throw new RangeError(`Expected ${name} to be a number${bound}, but got ${typeof value === 'number' ? value : JSON.stringify(value)}`);
 }
 
-/** The largest count that the contract can carry. */
+/** The largest count that the gRPC protocol can carry (uint32). */
 const COUNT_MAX = 2 ** 32 - 1;
 
 /** Throws a RangeError unless the value is a whole number from 0 on that a broker can take, or absent. */

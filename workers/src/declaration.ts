@@ -1,10 +1,13 @@
-/** Finds tasks and interceptors that were added to a builder in a statement of their own, and so belong to no worker. */
+/**
+ * Warns of tasks and interceptors that were declared but belong to no running worker. The worker builder is immutable, so a statement such
+ * as `builder.task(...)` whose result is discarded silently adds nothing. This file tracks the tree of builders to detect that.
+ */
 import type { Logger } from './telemetry/log.ts';
 import type { Cancel, Timing } from './time/timing.ts';
 
-/** A program that runs a builder has so long to run those derived from it, too. Milliseconds. */
+/** After a builder is run, how long the program has to run the builders derived from it before they count as unused, in milliseconds. */
 const START_MS_MAX = 3_000;
-/** Additions to one builder that are remembered, and named in one warning. */
+/** The most unused additions that are tracked for one builder, and listed in one warning. */
 const UNUSED_MAX = 100;
 
 export const CHAIN_REMEDY = 'task, batch and use return a new builder: chain the calls, or write builder = builder.task(...)';
@@ -12,7 +15,7 @@ export const CHAIN_REMEDY = 'task, batch and use return a new builder: chain the
 let hasRun = false;
 let warnAtExit: (() => void) | undefined;
 
-/** Warns if the process runs out of work before any worker has run. One that runs a worker may leave others unused. */
+/** Warns if the process is about to exit without having run any worker. Once `noteRun` has been called, there is no such warning. */
 export function expectRun(unused: string, remedy: string, log: Logger): void {
   if (hasRun || warnAtExit) return;
   warnAtExit = () =>
@@ -26,11 +29,11 @@ export function noteRun(): void {
   warnAtExit = undefined;
 }
 
-/** One builder among those that were derived from each other. */
+/** A node in the tree of builders. Each call of `task`, `batch` or `use` derives a child. */
 export class Declaration {
   readonly #base: Declaration | undefined;
   readonly #addition: string;
-  /** Builders derived from this one of which no worker has come. */
+  /** The children of this builder that no running worker descends from. */
   readonly #unused = new Set<Declaration>();
   #worker: { readonly log: Logger; readonly timing: Timing } | undefined;
   #cancelCheck: Cancel | undefined;
@@ -49,8 +52,8 @@ export class Declaration {
   }
 
   /**
-   * A worker of this builder has started; call the result when it has ended. Only additions to this very builder are reported.
-   * Those to its bases are other workers, which this process need not run.
+   * Records that a worker has started from this builder. Call the returned function when the worker stops. Only unused children of this
+   * builder are reported: other branches of its ancestors are different workers, which this process need not run.
    */
   started(log: Logger, timing: Timing): Cancel {
     Declaration.#markUsed(this);

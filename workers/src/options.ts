@@ -1,4 +1,4 @@
-/** Every option of a worker, with its default. */
+/** The options of a worker, with their defaults. Durations are milliseconds, or strings such as '30s'. */
 import type { Client, ClientOptions, VariableCodec } from '@millrace/client';
 import type { NamesOf } from '@millrace/client/internal';
 import type { ClusterRole } from './connection/cluster.ts';
@@ -12,12 +12,15 @@ import type { Timing } from './time/timing.ts';
 /** All ways to fetch jobs. */
 export const sourceChoices = ['auto', 'job-stream', 'push', 'poll'] as const;
 
-/** How jobs are fetched. */
+/**
+ * How jobs are fetched. `job-stream`: Millrace's bidirectional stream. `push`: a server stream. `poll`: long polls. `auto`: the job stream
+ * if the broker offers it, and otherwise the best alternative.
+ */
 export type SourceChoice = (typeof sourceChoices)[number];
 
 /**
- * One cluster of a worker. Exactly one of `address`, `addresses`, `client`, `gateway`, or none for
- * the environment's.
+ * One cluster that a worker fetches jobs from. Set one of `address`, `addresses`, `client` and `gateway`, or none to take the address from
+ * the environment.
  */
 export interface ClusterOptions {
   /** Name in `job.cluster`, metrics and status. Unique. */
@@ -30,9 +33,9 @@ export interface ClusterOptions {
   readonly client?: Client;
   /** A transport of your own. */
   readonly gateway?: JobGateway;
-  /** How a client of its own connects: auth, tls, interceptors, retry. */
+  /** Options for the client that the worker creates when `client` and `gateway` are unset: auth, tls, interceptors, retry. */
   readonly connect?: ClientOptions;
-  /** Part of the demand relative to other clusters; default 1. */
+  /** This cluster's share of the worker's job requests, relative to the other clusters; default 1. */
   readonly weight?: number;
   /**
    * `draining` clusters are asked for jobs like active ones; a `standby` only while no other is up.
@@ -43,15 +46,15 @@ export interface ClusterOptions {
 
 export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>
   extends Omit<ClusterOptions, 'id' | 'weight' | 'role'> {
-  /** Has no effect. */
+  /** Has no effect. It is accepted so that older programs still work. */
   readonly edition?: 2027 | undefined;
-  /** Several clusters with one demand; instead of the address options. */
+  /** Several clusters that share the worker's `max`. Use it instead of the address options. */
   readonly clusters?: readonly ClusterOptions[];
   /** Name the broker writes into each lease; default the host's name and process id. */
   readonly name?: string;
-  /** Credits: jobs held at once; default 32. */
+  /** The most jobs that the worker holds at once; default 32. Each of these slots is called a credit. */
   readonly max?: number;
-  /** Lease of each job; default '60s'. */
+  /** How long the broker reserves a job for this worker. The worker renews the lease while the handler runs. Default '60s'. */
   readonly lease?: Duration;
   /**
    * A job whose lease ends this often in a row without an outcome, as when it kills its workers, gets an incident; default 5.
@@ -60,16 +63,13 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
   readonly maxLostLeases?: number;
   /** How jobs are fetched; default `auto`: the best the broker offers. */
   readonly source?: SourceChoice;
-  /** Longest a poll is parked at the broker; default '30s'. On Millrace at least 500 ms. On Zeebe, 0 asks with growing waits. */
+  /** How long the broker may hold a poll open; default '30s'. On Millrace at least 500 ms. On Zeebe, 0 means short polls with backoff. */
   readonly longPoll?: Duration;
-  /** How often a push source polls for jobs that Zeebe's stream passed over; default '30s'. */
+  /** How often the `push` source polls for waiting jobs, which Zeebe's stream does not deliver; default '30s'. */
   readonly backlogPoll?: Duration;
   /** Tenants whose jobs are wanted; default those of `MILLRACE_WORKER_TENANT_IDS`, else the client's. */
   readonly tenants?: readonly string[];
-  /**
-   * Interceptors of all tasks, outermost first; built-in ones take their places outside of yours
-   * (`layers`).
-   */
+  /** Interceptors for all tasks, outermost first. Built-in ones always wrap your own, in the fixed order of `layers`. */
   readonly use?: U;
   /**
    * Where warnings go; default standard error: text on a terminal, one JSON line each elsewhere. A logger of pino or winston
@@ -88,14 +88,18 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
   readonly onFailure?: ((job: Job, error: unknown, info: { readonly final: boolean }) => unknown) | undefined;
   /**
    * Send what handlers write to `ctx.log`, from `info` on, to the broker, where `millrace show` prints it. Fields named like
-   * credentials are redacted. Default true, with one warning if fields bypass a `log` of your own.
+   * credentials are redacted. Default true. If you set `log` but not this option, the worker warns once that the sent fields bypass your
+   * logger's redaction.
    */
   readonly sendLogs?: boolean;
-  /** Has no effect. */
+  /** Has no effect, because steps are always strict. It is accepted so that older programs still work. */
   readonly steps?: 'strict' | undefined;
-  /** Seals and offloads variables and the results of steps: `createCodec` of `@millrace/codec`. Default: that of its client. */
+  /**
+   * Encrypts variables and step results, and moves large ones to an object store. Create it with `createCodec` of `@millrace/codec`.
+   * Default: the codec of the worker's client.
+   */
   readonly codec?: VariableCodec | undefined;
-  /** Look for credits that outlive their lease; default true unless NODE_ENV is `production`. */
+  /** Log jobs that still hold a slot well after their lease has ended; default true unless NODE_ENV is `production`. */
   readonly leakDetection?: boolean;
   /** Time that running handlers get when the worker drains; default '10s'. */
   readonly drainDeadline?: Duration;
@@ -113,7 +117,7 @@ export const clusterOptionNames: NamesOf<ClusterOptions> = {
   role: true,
 };
 
-/** The same for a worker. */
+/** Names of all options of a worker, for rejecting unknown ones. */
 export const workerOptionNames: NamesOf<WorkerOptions> = {
   ...connectionOptionNames,
   edition: true,

@@ -1,4 +1,7 @@
-/** A task as the worker runs it: every option is read, every default filled in. */
+/**
+ * Defines the options of a task (a job type with its handler), and turns them into a `Task`: the form that the worker runs, with every
+ * default filled in and the handler wrapped in its interceptors. A credit is one of the worker's `max` slots for jobs.
+ */
 
 import type { Schema, VariableCodec } from '@millrace/client';
 import { checkNames, type NamesOf } from '@millrace/client/internal';
@@ -24,37 +27,37 @@ import { type Duration, durationMs } from './time/duration.ts';
 import type { Timing } from './time/timing.ts';
 
 export interface TaskOptions<I = unknown, O = unknown> {
-  /** Jobs of this type in hand at once; default the worker's max. */
+  /** The most jobs of this type that the worker holds at once; default the worker's `max`. */
   readonly max?: number;
-  /** Lease; default the worker's. */
+  /** How long the broker reserves a job before the lease must be renewed; default the worker's `lease`. */
   readonly lease?: Duration;
   /** Renew the lease while the handler runs; default true. */
   readonly renew?: boolean;
-  /** Longest a job may be held by renewals; default no limit. */
+  /** The lease is no longer renewed once the job has been held this long; default no limit. */
   readonly maxLifetime?: Duration;
   /** Leases in a row that a job may lose before it gets an incident; default the worker's. 0: any number. */
   readonly maxLostLeases?: number;
-  /** Longest one attempt may take, with its schemas, stores and sinks, but without its wait for a key, a batch or a rate; default no limit. */
+  /**
+   * Time limit of one attempt; default none. It includes schemas, idempotency stores and dead-letter sinks, but not the time that a job
+   * waits for its turn in `groupByKey`, for its batch or for a rate limit.
+   */
   readonly timeout?: Duration;
   /**
-   * Names of the variables to fetch, or `from-schema` for the fields of `input`; an empty list fetches all. Default: all,
-   * or the fields of `input` if it is a `z.object` of Zod, and nothing but the schema would see the others.
+   * Names of the variables to fetch, or `from-schema` for the fields of `input`. An empty list fetches all. Default: all, unless `input` is
+   * a Zod `z.object` and no interceptor runs before it; then only its fields.
    */
   readonly fetch?: readonly string[] | 'from-schema';
   /** Checks and converts the variables; a job that does not fit fails without retries. */
   readonly input?: Schema<unknown, I>;
   /** Checks and converts the result; one that does not fit fails the job without retries. */
   readonly output?: Schema<unknown, O>;
-  /** Credits one job costs; default 1. */
+  /** How many of the worker's `max` credits one job takes; default 1. */
   readonly weight?: number;
   /** Part of the free credits relative to other tasks; default 1. */
   readonly share?: number;
-  /**
-   * Tasks of a higher priority get credits first; one behind them that has waited 10 s gets a
-   * single one all the same. Default 0.
-   */
+  /** Tasks with a higher priority get free credits first. A lower one that has waited 10 s still gets one job. Default 0. */
   readonly priority?: number;
-  /** Jobs per time at most, such as '50/s' or '100/m per tenant': the others stay in the broker. */
+  /** A rate limit, such as '50/s' or '100/m per tenant'. Jobs beyond it stay in the broker. */
   readonly rate?: string | Rate;
   /** Attempts at most, the first one included. It can lower the job's own number, but not raise it. Default: the job's. */
   readonly attempts?: number;
@@ -76,7 +79,7 @@ export interface TaskOptions<I = unknown, O = unknown> {
   readonly use?: readonly AnyInterceptor[];
 }
 
-/** The compiler compares this table with the type. */
+/** The option names, for rejecting unknown ones. The compiler checks this table against the type. */
 export const taskOptionNames: NamesOf<TaskOptions> = {
   max: true,
   lease: true,
@@ -100,7 +103,7 @@ export const taskOptionNames: NamesOf<TaskOptions> = {
 };
 const retryNames: NamesOf<FailurePolicy> = { backoff: true };
 
-/** What the worker gives a task. */
+/** The worker's settings, which apply where a task has none of its own. */
 export interface TaskDefaults {
   readonly timing: Timing;
   readonly max: number;
@@ -114,11 +117,9 @@ export interface TaskDefaults {
   readonly codec?: VariableCodec | undefined;
 }
 
-/**
- * Jobs of a task that have come and wait for something before they begin, such as a batch to fill.
- */
+/** Controls the jobs of a task that have arrived but wait before they begin, as for a batch to fill. */
 export interface Waiting {
-  /** Gives them back, and those that come until `open`. */
+  /** Returns the waiting jobs to the broker, and also any that arrive until `open` is called. */
   giveBack(): void;
   open(): void;
 }
@@ -134,7 +135,7 @@ export interface Task {
   readonly isUnlimited: boolean;
   readonly lostLeasesMax: number;
   readonly fetch: readonly string[];
-  /** Nobody asked for {@link fetch}: the input schema drops the other variables. Subscribers of `jobs$` get them all the same. */
+  /** {@link fetch} was derived from the input schema, not set by the user. It is ignored once the worker's `jobs$` has a subscriber. */
   readonly isFetchInferred: boolean;
   readonly weight: number;
   readonly share: number;
@@ -148,24 +149,30 @@ export interface Task {
   /** The program has a logger of its own, which may hide fields, and has not set `sendLogs`. */
   readonly warnsOfLogFields: boolean;
   readonly stepRules: StepRules;
-  /** A waiting handler stays in the worker only while its delivery is younger, so its time limits hardly shrink. Milliseconds. */
+  /**
+   * A handler that waits briefly for a sleep, message or call may "stay" in memory instead of being replayed later. A stay must end within
+   * this many milliseconds of the delivery, so that it uses little of the task's time limits. 0: no stays.
+   */
   readonly stayAgeMsMax: number;
-  /** Not so in a pipeline: the job that got the slot could wait in an operator for the staying one. */
+  /**
+   * Whether a staying handler may lend its slot to another job. Not in an RxJS pipeline, where the borrower could end up queued in an
+   * operator behind the lender.
+   */
   readonly canLendSlot: boolean;
   readonly hasCodec: boolean;
   readonly onDuplicate: 'join' | 'restart';
   readonly work: Work;
-  /** Of a task that was declared with a job definition. */
+  /** Warns of runs whose options differ from the job definition. Set only for a task that was declared with `defineJob`. */
   readonly checkDefinition?: DefinitionCheck | undefined;
   readonly definition?: DefinedOptions | undefined;
   /** Jobs that have come and wait to begin. */
   readonly waiting: Waiting;
 }
 
-/** A task whose jobs begin as they come. */
+/** For tasks without batches, whose jobs never wait to begin. */
 const nobodyWaits: Waiting = { giveBack() {}, open() {} };
 
-/** Makes a task of what the user declared. Throws for options that cannot be. */
+/** Builds a task from the user's declaration. Throws for invalid options. */
 export function createTask(
   type: string,
   options: TaskOptions,
@@ -205,7 +212,7 @@ export function createTask(
     createTenantLimit: rate?.perTenant ? () => createTokenBucket(rate, timing) : undefined,
     tenants: options.tenants ?? defaults.tenants,
     failure: options.retry ?? {},
-    // The lines of a batch are about several jobs, which may belong to different tenants.
+    // A batch task sends no logs: its lines are about several jobs, which may belong to different tenants.
     warnsOfLogFields: defaults.warnsOfLogFields,
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
     stepRules: new StepRules({ task: options }),
@@ -216,12 +223,12 @@ export function createTask(
   };
 }
 
-/** A limit counts deliveries. */
+/** Whether handlers may stay. Not under a rate or demand limit: those count deliveries, and a stay would continue without one. */
 function mayStay({ renew = true, rate }: TaskOptions, limits: readonly DemandLimit[]): boolean {
   return renew && rate === undefined && limits.length === 0;
 }
 
-/** None means all. Undefined: the task does not say what it reads. */
+/** The variables that the task says it reads. An empty list means all; undefined means that the task does not say. */
 function declaredVariables({ fetch, input }: TaskOptions, isInferred: boolean): readonly string[] | undefined {
   return fetch === 'from-schema' || isInferred ? fieldsOf(input) : (fetch ?? (input && []));
 }
@@ -250,7 +257,7 @@ function leaseTermsOf(
   };
 }
 
-/** Refuses values by which the task would get no job, or which would be ignored when a job fails. */
+/** Rejects values with which the task would never get a job, or which would be silently ignored when a job fails. */
 function checkValues(type: string, { max, weight, share, priority, maxLostLeases, retry = {} }: TaskOptions): void {
   const task = `of the task '${type}'`;
   checkNumber(`max ${task}`, max, 1);

@@ -1,6 +1,6 @@
 /**
- * Workers whose tasks the compiler compares with a list of job types, such as `millrace types`
- * writes. At run time they are plain workers.
+ * The public `worker()` function, and the types that let the compiler check a worker's tasks against a list of job types. The CLI command
+ * `millrace types` generates such a list from BPMN models. At run time, a typed worker is a plain one.
  */
 import type { JobDefinition } from '@millrace/client';
 import type { AcceptedBatchHandler, BatchOptions } from './execution/batch.ts';
@@ -14,7 +14,7 @@ import type { WithBranches } from './steps/steps.ts';
 import type { TaskOptions } from './task.ts';
 import { worker as declareWorker, type WorkerBuilder } from './worker.ts';
 
-/** Job types with what their elements give a worker, as `millrace types` writes them. */
+/** Maps each job type to the headers and input variables that its BPMN elements provide. */
 export type JobTypeList<J> = { readonly [T in keyof J]: { readonly headers: object; readonly inputs: object } };
 
 /** Variables of a job: the inputs its elements map, and whatever else there is. */
@@ -44,13 +44,13 @@ export interface HandlerMissingFor<Types> {
   readonly 'add a task, or leave it to another worker by without()': Types;
 }
 
-/** A worker being declared, whose types are listed. `Open` are those without a handler. */
+/** A worker builder with a list of job types `J`. `Open` is the union of the types that have no handler yet. */
 export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends object = JobContext> {
   /** Adds an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(
     interceptor: C extends Needs ? Interceptor<Needs, Adds> : never,
   ): TypedWorkerBuilder<J, Open, C & Adds>;
-  /** Adds the task of a definition. It need not be listed; if it is, `without` ticks it off. */
+  /** Adds a task for a `defineJob` definition. Its type need not be in the list; if it is, also call `without` for it. */
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithBranches<C>>,
@@ -105,7 +105,7 @@ export function worker(options: WorkerOptions = {}): unknown {
   return withWithout(declared);
 }
 
-/** Adds `without`, which is the compiler's alone. */
+/** Adds the method `without`, which only matters to the compiler and does nothing at run time. */
 function withWithout(declared: WorkerBuilder): WorkerBuilder & { without(): unknown } {
   const again =
     <A extends readonly unknown[]>(step: (...given: A) => unknown) =>

@@ -19,13 +19,13 @@ import { durationMs } from './time/duration.ts';
 import { realTiming } from './time/timing.ts';
 
 /**
- * A worker being declared. A builder never changes: each method returns a new one, so chain the calls. `C` is the context of its
- * interceptors; handlers get durable steps as well.
+ * A worker being declared. A builder never changes: each method returns a new one, so chain the calls. `C` is the context type, including
+ * what interceptors have added. Handlers get that context plus the durable steps.
  */
 export interface WorkerBuilder<C extends object = JobContext> {
-  /** Returns a builder with an interceptor inside those before it, for the tasks declared after it. */
+  /** Returns a builder with one more interceptor. It runs inside the earlier ones, and applies only to tasks that are declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
-  /** Returns a builder with the task of a definition, whose types, schemas and tenant it takes. Its other options are for `enqueue`. */
+  /** Returns a builder with a task for a `defineJob` definition, which supplies the task's types, schemas and tenant. */
   task<I, O>(job: JobDefinition<I, O, unknown>, handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithBranches<C>>): WorkerBuilder<C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
@@ -58,7 +58,7 @@ export function worker<const U extends readonly AnyInterceptor[]>(options: Worke
   return builder<HandlerContext<U>>(options, [], options.use ?? [], new Declaration());
 }
 
-/** Refuses names and values that only plain JavaScript lets through, such as a text from the environment as `max`. */
+/** Rejects unknown options and invalid values, such as a string from the environment as `max`, which plain JavaScript lets through. */
 function checkOptions(options: WorkerOptions): void {
   const { max = workerDefaults.max, source = workerDefaults.source, clusters = [] } = options;
   checkNames('options of the worker', options, workerOptionNames);
@@ -89,7 +89,7 @@ function tenantsFromEnvironment(env: Readonly<Record<string, string | undefined>
 
 type AnyHandler = Handler<never, unknown, never>;
 
-/** A declared task. Each worker makes its own, so that none of them gives back what waits for another's batch. */
+/** A task as a factory. Each `run()` creates its own `Task`, so that two workers from one builder do not share a batch queue. */
 interface DeclaredTask {
   readonly type: string;
   create(): Task;
@@ -158,13 +158,13 @@ function builder<C extends object>(
   };
 }
 
-/** The tenant of a definition comes before that of the client, as in `enqueue`, but not before a worker's list. */
+/** The task options that a job definition implies. Its tenant overrides the client's, as in `enqueue`, but not the worker's `tenants`. */
 function optionsOf({ input, output, defaults }: JobDefinition<unknown, unknown>, { tenants }: TaskDefaults): TaskOptions<unknown, unknown> {
   const tenantId = tenants.length === 0 ? defaults.tenantId : undefined;
   return { ...(input && { input }), ...(output && { output }), ...(tenantId && { tenants: [tenantId] }) };
 }
 
-/** Options and handler of a declaration that may come without options. */
+/** Resolves the overloads `(handler)` and `(options, handler)`. */
 function split<T extends object, H extends (...args: never[]) => unknown>(first: T | H, second: H | undefined, none: T): readonly [T, H] {
   if (typeof first === 'function') return [none, first];
   if (second === undefined) throw new TypeError('Expected a handler after the options, but got none');

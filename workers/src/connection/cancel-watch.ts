@@ -1,6 +1,6 @@
 /**
- * Notices of cancelled jobs for a worker that polls or uses push. The broker frees the slot of a limit at once, so a handler
- * that learned of it only at its next renewal would run beside the next job.
+ * Receives notices of cancelled jobs for a worker that fetches by poll or push. When a job is cancelled, the broker frees its place in a
+ * concurrency limit at once. A handler that only found out at its next lease renewal would overlap with the next job.
  */
 
 import type { Timing } from '../time/timing.ts';
@@ -10,7 +10,9 @@ import { JobStreamChannel, type JobStreamListener } from './job-stream-channel.t
 
 const ignore = (): void => {};
 
-/** Notices go on after `unsubscribe`, which keeps the stream out of the list of workers. Renewals make up for any fault. */
+/**
+ * Unsubscribes at once: notices continue, but the stream is not listed as a worker. Errors are ignored, since renewals are the fallback.
+ */
 const listener: JobStreamListener = {
   onReady: (subscription) => void subscription.unsubscribe().catch(ignore),
   onJobs: ignore,
@@ -19,7 +21,7 @@ const listener: JobStreamListener = {
   onUnsupported: ignore,
 };
 
-/** A job stream without credits. It carries no commands, and its faults do not hold polls back. */
+/** A job stream that requests no jobs and carries no commands. It has its own health tracker, so its failures do not delay polls. */
 export class CancelWatch {
   readonly channel: JobStreamChannel;
   readonly #watched = new Set<Subscription>();

@@ -1,6 +1,5 @@
 /**
- * Whether a cluster may be called. After a fault one caller probes the cluster, with backoff, for
- * all sources together.
+ * Tracks whether a cluster is up. After a failure, only one caller at a time probes it, with backoff, on behalf of all polls and streams.
  */
 
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
@@ -31,10 +30,7 @@ export const UNREACHED_MS_MAX = 1_000;
 /** How often a waiting stream checks whether the probe has ended, in milliseconds. */
 const CHECK_MS = 250;
 
-/**
- * The health of one cluster. As a demand limit it holds back all polls of the cluster while it is
- * down.
- */
+/** The health of one cluster. As a `DemandLimit`, it allows no polls while the cluster is down, except for the probe. */
 export class ClusterHealth implements DemandLimit {
   readonly #timing: Timing;
   readonly #listeners = new Set<() => void>();
@@ -43,7 +39,7 @@ export class ClusterHealth implements DemandLimit {
   #failures = 0;
   #probeAtMs = 0;
   #isProbing = false;
-  /** It is down because no connection stood. */
+  /** The cluster is down because no connection could be made. */
   #isUnreached = false;
   /** Ends the waits of `pauseUntilReached`. */
   readonly #unreached = new Set<(isReached: boolean) => void>();

@@ -19,7 +19,7 @@ export class Cluster {
   readonly gateway: JobGateway;
   readonly health: ClusterHealth;
   readonly jobStream: JobStreamChannel;
-  /** The job stream by polls or push. */
+  /** A job session: the job stream's protocol over long polls or a server stream, for networks without bidirectional streams. */
   readonly session: JobStreamChannel;
   readonly cancelWatch: CancelWatch;
   readonly #holds = new Set<Promise<void>>();
@@ -50,7 +50,10 @@ export class Cluster {
     else this.#send(jobKey, command, limits, waiter);
   }
 
-  /** Commands that make a job available again wait until the result is called. */
+  /**
+   * Delays commands that would make a job available again, until the returned function is called. This keeps the broker from sending such a
+   * job to a poll or stream that is being cancelled.
+   */
   holdReturns(): () => void {
     const { promise: hold, resolve: release } = Promise.withResolvers<void>();
     this.#holds.add(hold);

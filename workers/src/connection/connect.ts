@@ -1,7 +1,4 @@
-/**
- * Implements the worker's gateway interface with the typed client. No other file of this package
- * calls the client.
- */
+/** Connects the worker to a cluster: implements its transport interface, `JobGateway`, with the calls of `@millrace/client`. */
 import { type Client, createClient, type JobOutcome, MillraceError, type Written } from '@millrace/client';
 import { FORMAT } from '@millrace/client/internal';
 import { messageOf } from '../job/errors.ts';
@@ -62,7 +59,7 @@ function callsOf(client: Client): JobGateway {
           onJobs(jobs);
         }
       } catch (error) {
-        // A fault behind the first jobs will meet the next poll, too.
+        // An error after the first jobs is ignored. If it persists, the next poll will report it.
         if (isEmpty) throw gatewayErrorOf(error);
       }
       if (isEmpty && signal?.aborted) throw new GatewayError('CANCELLED', 'The poll was cancelled');
@@ -94,7 +91,8 @@ async function openJobStream(client: Client, events: JobStreamEvents, sessionWai
       ...(sessionWait !== undefined && { sessionWait }),
     }),
   );
-  // The client's interceptors see the commands of a worker that polls or uses push.
+  // The client's interceptors must see the commands of a worker that polls or uses push. A job session (the job stream's protocol over such
+  // calls) would bypass them, so commands then go as unary calls.
   const hasInterceptors = 'bypassesInterceptors' in stream && stream.bypassesInterceptors === true;
   const needsCalls = sessionWait !== undefined && hasInterceptors;
   return {
@@ -106,7 +104,7 @@ async function openJobStream(client: Client, events: JobStreamEvents, sessionWai
     extendLease: (jobKey, leaseMs, leaseToken) =>
       stream.report({ kind: 'extend', jobKey, leaseToken, lease: leaseMs }).then(nothing, rethrow),
     writeJournal: (request) => stream.writeJournal?.(request).catch(rethrow),
-    // An interceptor may be there to change or drop log lines.
+    // With interceptors, use a unary call, because they may be meant to change or drop log lines.
     reportProgress: (request) => (hasInterceptors ? undefined : stream.reportProgress?.(request)?.catch(rethrow)),
     end: () => stream.end(),
     cancel: () => stream.cancel(),
@@ -152,7 +150,7 @@ function openPush(client: Client, subscription: Subscription, sink: PushSink): P
   let wake = () => {};
   let paused = false;
   let isCancelled = false;
-  // They are passed on at the end: a job that is given back earlier would be pushed to this stream again.
+  // Jobs read after the cancellation are passed on only at the end. Given back earlier, they would be pushed to this stream again.
   const unread: RawJob[] = [];
   const run = async (): Promise<void> => {
     for await (const job of client.streamActivatedJobs(requestOf(subscription), { signal: controller.signal })) {
@@ -181,7 +179,7 @@ function openPush(client: Client, subscription: Subscription, sink: PushSink): P
     cancel() {
       isCancelled = true;
       wake();
-      // The abort drops what is in the buffers of HTTP/2 and gRPC. Reading them needs no I/O, so it ends in this round.
+      // Aborting drops the buffers of HTTP/2 and gRPC. Reading them needs no I/O, so that is finished before this callback runs.
       setImmediate(() => controller.abort());
     },
   };
@@ -215,9 +213,9 @@ const ownCodes: Readonly<Record<string, Status>> = { CLOSED: 'CANCELLED', MALFOR
 
 function gatewayErrorOf(error: unknown): GatewayError {
   const known = MillraceError.from(error);
-  // DEADLINE_EXCEEDED: the time was over before there was a connection.
+  // DEADLINE_EXCEEDED counts too if the deadline passed before there was a connection.
   const isUnreached = (known.code === 'UNAVAILABLE' || known.code === 'DEADLINE_EXCEEDED') && known.details.notWritten === true;
-  // The status is a field of its own: the text does not say it once more.
+  // Use the bare reason as the message, because the status is a separate field.
   return new GatewayError(ownCodes[known.code] ?? (known.code as Status), known.details.reason ?? messageOf(known), {
     cause: error,
     isUnreached,

@@ -35,7 +35,7 @@ const errorClasses: Readonly<Record<Status, ErrorClass>> = {
  */
 export function classifyError(status: Status, message: string, cause?: unknown): ErrorClass {
   if (status !== 'RESOURCE_EXHAUSTED') return errorClasses[status];
-  // A gateway of the program's own gives only a text, which the client knows how to read.
+  // A custom gateway gives only a message. The constructor of `MillraceError` derives the reason from it.
   const { details } = new MillraceError(status, message, MillraceError.is(cause) ? { details: cause.details } : {});
   return details.typedReason === 'MESSAGE_TOO_LARGE' ? 'refused' : errorClasses[status];
 }

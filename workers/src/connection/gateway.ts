@@ -1,4 +1,9 @@
-/** The interface between the worker and one cluster. It says nothing about the transport. */
+/**
+ * The transport-neutral interface between the worker and one cluster.
+ *
+ * Jobs arrive by poll, by Zeebe's push stream, or by Millrace's bidirectional job stream ("our job stream"), on which each credit lets the
+ * broker send one job. A lease token identifies one activation of a job, so that the broker can reject commands of stale attempts.
+ */
 import type {
   Api,
   Job as ClientJob,
@@ -35,7 +40,7 @@ export type Status =
 export class GatewayError extends Error {
   override readonly name = 'GatewayError';
   readonly status: Status;
-  /** No connection stood: the call never left, and asking again costs the gateway nothing. */
+  /** There was no connection, so the call was never sent and a retry puts no load on the gateway. */
   readonly isUnreached: boolean;
 
   constructor(status: Status, message: string, options: ErrorOptions & { readonly isUnreached?: boolean } = {}) {
@@ -55,7 +60,7 @@ export function asGatewayError(error: unknown): GatewayError {
   return error instanceof GatewayError ? error : new GatewayError('UNKNOWN', messageOf(error), { cause: error });
 }
 
-/** True when the call failed because no connection stood. */
+/** True when the call failed because there was no connection. */
 export function isUnreached(error: unknown): boolean {
   return error instanceof GatewayError && error.isUnreached;
 }
@@ -72,7 +77,7 @@ export interface Subscription {
   /** Names of the variables wanted; empty for all. */
   readonly fetch: readonly string[];
   readonly tenantIds: readonly string[];
-  /** On our job stream: joins the stream's credit pool, if the broker has pools. */
+  /** On our job stream: joins the stream's pool, whose credits several subscriptions share, if the broker supports pools. */
   readonly pool?: PoolMembership;
   /** Asks for lease tokens, and for an incident after so many lost leases in a row; 0: never. A transport may ignore it. */
   readonly lostLeasesMax?: number;
@@ -109,7 +114,7 @@ export interface PushStream {
   cancel(): void;
 }
 
-/** As the retries of a failure, it asks for an incident, and undoes nothing. */
+/** A special value for the `retries` of a failure. It raises an incident instead of failing the run, so no steps are undone. */
 export const ALWAYS_INCIDENT = -1;
 
 /** A command that settles a job. `variables` are JSON-ready objects. `leaseToken` is that of the job, if it has one. */
@@ -172,7 +177,7 @@ export interface JobStreamSubscription {
 
 /** An open job stream of ours (`millrace.v1.JobStream`). It does not reopen by itself. */
 export interface JobStream {
-  /** Resolves when the stream has ended; undefined means in order. */
+  /** Resolves when the stream has ended: with its error, or with undefined after a normal end. */
   readonly closed: Promise<GatewayError | undefined>;
   /** False: commands go as calls of their own. Default: true. */
   readonly takesCommands?: boolean;
@@ -203,21 +208,18 @@ export interface JobGateway {
    * with UNIMPLEMENTED.
    */
   openJobStream?(events: JobStreamEvents): Promise<JobStream>;
-  /** The same without a bidirectional stream: by long polls of `waitMs` milliseconds, or with 0 by push. */
+  /** Opens a job stream without a bidirectional call: by long polls of `waitMs` milliseconds, or with 0 by a server stream. */
   openJobSession?(events: JobStreamEvents, waitMs: number): Promise<JobStream>;
   sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void>;
   /** Sets the lease to end `leaseMs` milliseconds from now. */
   extendLease(jobKey: RawJob['key'], leaseMs: number, limits: CallLimits, leaseToken?: string): Promise<void>;
-  /**
-   * Sets variables local to the job's element, for progress reports; absent when the transport
-   * cannot.
-   */
+  /** Saves a checkpoint (`ctx.progress`) as variables local to the job's element; absent when the transport cannot. */
   progress?(elementInstanceKey: RawJob['elementInstanceKey'], variables: object, limits: CallLimits): Promise<void>;
   /** Takes the place of `progress` for a job with a lease token. */
   saveCheckpoint?(jobKey: RawJob['key'], leaseToken: string, variables: object, limits: CallLimits, inStep?: boolean): Promise<void>;
   /** Says that another program will report the outcome of a job with a lease token. */
   handOver?(jobKey: RawJob['key'], leaseToken: string, limits: CallLimits): Promise<void>;
-  /** Writes the journal of a job with a lease token. Without it, handlers have no durable steps. */
+  /** Writes to the journal (the record of durable steps) of a job with a lease token. Without it, handlers have no durable steps. */
   writeJournal?(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal>;
   /** Reads one page of the outcomes of a `ctx.callAll`. */
   readOutcomes?(request: Parameters<Runs['outcomes']>[0], limits: CallLimits): ReturnType<Runs['outcomes']>;

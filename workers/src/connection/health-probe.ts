@@ -1,4 +1,7 @@
-/** Keeps asking a cluster that is not up while a job type is paused. Otherwise the worker would not be ready until it resumes. */
+/**
+ * Probes a cluster that is not up while a job type is paused. A paused type makes no calls, so without this the worker's readiness check
+ * would keep failing until the type is resumed.
+ */
 
 import type { Timing } from '../time/timing.ts';
 import type { Cluster } from './cluster.ts';
@@ -9,8 +12,9 @@ const ignore = (): void => {};
 const listener: JobStreamListener = { onReady: ignore, onJobs: ignore, onLost: ignore, onRefused: ignore, onUnsupported: ignore };
 
 /**
- * Subscribes without credits whenever the cluster is not up; by a job session if `sessionWaitMs` is given. The channel is its own, so it
- * cannot meet the subscription of a source that resumes. Returns how to end it.
+ * Whenever the cluster is not up, subscribes on a job stream without requesting jobs. With `sessionWaitMs`, it uses a job session, the same
+ * protocol over polls or push. The channel is separate, so it cannot clash with the subscription of a type that resumes. Returns a function
+ * that ends the probe.
  */
 export function probeHealth(
   { gateway, health, session }: Cluster,
@@ -18,7 +22,7 @@ export function probeHealth(
   timing: Timing,
   sessionWaitMs?: number,
 ): () => void {
-  // Zeebe's calls cannot ask without leasing a job.
+  // Zeebe's polls and streams cannot probe without leasing a job.
   if (sessionWaitMs !== undefined && (!gateway.openJobSession || session.state === 'unsupported')) return ignore;
   let channel: JobStreamChannel | undefined;
   const follow = (): void => {

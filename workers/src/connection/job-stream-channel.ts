@@ -1,6 +1,9 @@
 /**
- * Our job stream to one cluster, kept open. After a fault the channel opens the stream again with
- * backoff and renews its subscriptions. It also carries commands while the stream is open.
+ * Keeps Millrace's job stream to one cluster open. After a failure, it reopens the stream with backoff and renews the subscriptions. It
+ * also carries job commands while the stream is open.
+ *
+ * Each credit lets the broker send one job, and a pool holds the credits of several subscriptions. A job session is the same protocol over
+ * long polls or a server stream; all its calls must reach the same gateway.
  */
 import type { ReportProgressRequest, WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { type Backoff, createBackoff } from '../time/backoff.ts';
@@ -22,7 +25,7 @@ import { JoinedJobStreams } from './joined-job-streams.ts';
 import { ResultWaits, type Waiter } from './result-wait.ts';
 import { wasOpenForLong } from './stream-age.ts';
 
-/** What a subscription tells its source. */
+/** The events of a subscription, for the code that fetches one job type. */
 export interface JobStreamListener {
   /** The subscription is open on the present stream. It has no credits yet. */
   onReady(subscription: JobStreamSubscription): void;
@@ -208,8 +211,7 @@ export class JobStreamChannel {
       const isFault = error && !wasOpenForLong(openedAtMs, this.#timing.now());
       if (isFault) this.#health.failed(error.status, error.message, error.isUnreached);
       else this.#health.abandoned();
-      // Beside the wait of the health: a stream that opens well and ends at once would be opened in
-      // a hot loop.
+      // Back off in addition to the health's delay. Otherwise a stream that opens and ends at once would be reopened in a hot loop.
       if (!error?.isUnreached) await this.#backoff.wait(signal);
     }
     this.#state = signal.aborted ? 'closed' : 'idle';
@@ -229,7 +231,7 @@ export class JobStreamChannel {
       const stream = await JoinedJobStreams.open(open);
       this.#stream = stream;
       if (this.#closing.signal.aborted) this.#endStream();
-      // A session needs two round trips for it.
+      // A session gets twice the time, because its first message takes two round trips.
       const cancelTimer = this.#timing.after(FIRST_MESSAGE_MS_MAX * (this.#isSession ? 2 : 1), () => {
         if (this.#state !== 'opening') return;
         this.#silentStreams += 1;
@@ -275,7 +277,7 @@ export class JobStreamChannel {
       this.#answered(stream);
       if (this.#stream === stream && subscription.isClosed) {
         await current.unsubscribe();
-        // These jobs go back, and the worker never counted the credits that they used.
+        // These jobs will be given back. The worker never counted the pool credits that they used, so replace those at the broker.
         if (early.length > 0) current.pool?.addCredits(early.length * (request.pool?.weight ?? 1));
       } else if (this.#stream === stream) {
         subscription.current = current;

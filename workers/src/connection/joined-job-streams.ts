@@ -24,7 +24,7 @@ interface StreamWithCount {
 /** Opens a further stream when all others are full. When one of them ends, all end. */
 export class JoinedJobStreams implements JobStream {
   readonly closed: Promise<GatewayError | undefined>;
-  /** The stream that carries the commands. The broker accepts them for the jobs of all streams. */
+  /** The stream that carries the commands. The broker accepts them there for the jobs of all streams. */
   readonly #first: JobStream;
   readonly #open: () => Promise<JobStream>;
   readonly #streams: StreamWithCount[] = [];

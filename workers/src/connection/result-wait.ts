@@ -5,8 +5,8 @@ import type { Cancel, Timing } from '../time/timing.ts';
 import { asGatewayError, type CallLimits, GatewayError } from './gateway.ts';
 
 /**
- * Is told once how a command has ended, and must not throw. Each promise in its place would live until the broker has answered,
- * and be copied by the garbage collections in between.
+ * A pair of callbacks, of which one is called once when a command ends. They must not throw. A promise is avoided because it would live
+ * until the broker has answered, and be copied by every garbage collection in between.
  */
 export interface Waiter<Result = void> {
   resolve(result: Result): void;
@@ -43,7 +43,7 @@ class WaitGroup {
   readonly #joinableUntilMs: number;
   readonly #id = ++lastGroup;
   readonly #cancelTimer: Cancel;
-  /** Undefined for those that were told. */
+  /** An entry becomes undefined once its waiter has been called. */
   readonly #waiters: (Waiter<unknown> | undefined)[] = [];
   #open = 0;
 

@@ -1,4 +1,4 @@
-/** Keeps a standby cluster's demand at zero while another cluster is up. */
+/** Keeps the worker from requesting jobs from a standby cluster while any other cluster is not down. */
 
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
 import type { Cluster } from './cluster.ts';

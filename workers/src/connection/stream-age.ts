@@ -1,4 +1,4 @@
-/** Tells the end of a stream by a proxy from a fault of the cluster. */
+/** Distinguishes a stream that a reverse proxy has timed out from a failure of the cluster. */
 
 /**
  * A stream that was open for so long, in milliseconds, may have been ended by a proxy. HAProxy ends

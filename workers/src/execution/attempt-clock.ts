@@ -1,4 +1,4 @@
-/** Counts the time of an attempt for its time-out. It stands still while the job waits for its turn. */
+/** The timer behind an attempt's timeout. It is paused while the job waits for its turn, as in a batch or a pipeline's queue. */
 import type { JobContext } from '../job/context.ts';
 import type { Outcome } from '../job/outcome.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
@@ -13,7 +13,7 @@ export function clockOf(ctx: JobContext): AttemptClock | undefined {
 
 export class AttemptClock {
   readonly #timing: Timing;
-  /** The clock of a further time-out around this one. */
+  /** The clock of an enclosing timeout interceptor, if timeouts are nested. */
   readonly #outer: AttemptClock | undefined;
   readonly #onTimeUp: () => void;
   #leftMs: number;
@@ -31,7 +31,7 @@ export class AttemptClock {
     this.resume();
   }
 
-  /** What takes the place of the handler's outcome, because the time is up. */
+  /** The outcome that replaces the handler's own, once this timeout or an enclosing one has expired. */
   get verdict(): Outcome | undefined {
     return this.#verdict ?? this.#outer?.verdict;
   }

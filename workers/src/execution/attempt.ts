@@ -1,4 +1,10 @@
-/** What interceptors and operators share of the model of an attempt: docs/reference/worker-protocol.md, "Attempts". */
+/**
+ * The state and helpers that interceptors, RxJS operators and durable steps share during an attempt.
+ *
+ * An attempt is one call of a handler. One delivery of a job can have several, as with the `retry()` interceptor. Each starts from the
+ * delivered variables plus the checkpoints saved by `ctx.progress`. The journal is the record of the job's durable steps. The full rules
+ * are in docs/reference/worker-protocol.md, "Attempts".
+ */
 
 import type { JobCodec } from '@millrace/client';
 import { GatewayError } from '../connection/gateway.ts';
@@ -24,28 +30,28 @@ export type AroundStep = (name: string, run: () => unknown) => Promise<unknown>;
 /** What all attempts of one delivery of a job have in common. */
 export interface AttemptScope {
   readonly timing: Timing;
-  /** Why no attempt decides any more; undefined while one does. */
+  /** Why the worker has lost the job; undefined while it has not. Once set, the handler no longer decides the outcome. */
   readonly lost: LeaseLost | undefined;
-  /** A test has aborted the signal beforehand, to see how its handler reacts. Otherwise no handler begins a lost job. */
+  /** Calls the handler even though the job is lost. Only for tests that abort the signal beforehand, to see how a handler reacts. */
   readonly beginsLost?: boolean;
-  /** Code of the user can have learnt that `ctx.signal` has aborted. */
+  /** User code may have noticed that `ctx.signal` has aborted, so its result may be unfinished work. */
   readonly isWatched: boolean;
   /** The worker stops, so no further step begins. */
   readonly isDraining: boolean;
   /** The `maxLifetime` of the task, in milliseconds. */
   readonly lifetimeMsMax?: number;
-  /** Set if the task has a timeout. */
+  /** Applies the task's timeout to schemas, stores and sinks around the handler. Undefined without a timeout. */
   callbacks?: CallbackClock | undefined;
-  /** Undefined for a gateway without a client. */
+  /** Implements `ctx.enqueue`. Undefined for a custom gateway, which has no client. */
   readonly enqueue: Enqueue | undefined;
   readonly stepRules: StepRules;
   /** The waits between the attempts of the job, if the broker has stored any. In milliseconds. */
   readonly backoff?: { readonly from: number; readonly to: number } | undefined;
-  /** An earlier call of the handler has used steps. */
+  /** The job has a journal, because an earlier call of the handler has used steps. */
   readonly isReplay: boolean;
-  /** The only call of the handler that may use steps. */
+  /** The most recent call of the handler. Earlier calls that are still running may no longer use steps. */
   latestRun: HandlerRun | undefined;
-  /** Set before any interceptor of the user runs. */
+  /** Encrypts and decrypts the job's values. Set before any interceptor of the user runs. */
   codec?: JobCodec | undefined;
   /** The gateway that the job has come from. */
   readonly gateway?: object;
@@ -53,7 +59,7 @@ export interface AttemptScope {
   sealedVariables?: Job['variables'];
   /** Runs each try of the code of a step. Set by `tracing`. */
   aroundStep?: AroundStep | undefined;
-  /** Resolves when the codec has read the journal that the job came with; with an outcome if it could not. */
+  /** Resolves when the codec has decoded the journal that came with the job. If that fails, it resolves with the job's outcome. */
   readJournal?(): Promise<Outcome | undefined>;
   /** Returns the same journal each time. */
   openJournal(): Journal;
@@ -65,7 +71,7 @@ export interface AttemptScope {
   onResultDropped?(): void;
   /** Counts `maxLifetime` from now. */
   restartLifetime?(): void;
-  /** Lets another job use the slot of this one, or ends that. */
+  /** Lends this job's slot in the worker to another job, or takes it back. */
   setSlotLent?(isLent: boolean): void;
   /** Sets {@link lost} if the lease is over. */
   checkLease(): void;
@@ -81,7 +87,7 @@ export function isFinished({ kind }: Outcome): boolean {
 /** The context of one attempt among several. */
 export interface OpenAttempt {
   readonly ctx: JobContext;
-  /** From now on its handler cannot overwrite the checkpoints of a later attempt, nor change its lease. */
+  /** Ends the attempt, so that a handler that is still running can neither overwrite later checkpoints nor extend the lease. */
   close(): void;
 }
 
@@ -111,7 +117,7 @@ export function onRepetition(ctx: JobContext, listener: () => void): void {
   if (repetition) repetition.onPlanned = listener;
 }
 
-/** Ends like `work`, or with undefined when that goes on for too long after its signal. */
+/** Settles like `work`, but resolves with undefined if `work` is still running {@link STOP_MS_MAX} after the signal has aborted. */
 export function unlessAbandoned<T>(work: Promise<T>, signal: AbortSignal, timing: Timing): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     let cancel: Cancel | undefined;

@@ -1,5 +1,5 @@
 /**
- * Collects jobs of one type for a handler that takes many. Each job keeps its own credit, lease and
+ * Collects jobs of one type for a handler that takes many. Each job keeps its own slot in the worker, lease and
  * outcome, so a batch never holds more jobs than the worker may.
  */
 import type { NamesOf } from '@millrace/client/internal';
@@ -24,14 +24,11 @@ export interface BatchOptions<I = unknown, O = unknown> extends Omit<TaskOptions
   readonly size?: number;
   /** Longest the first job of a batch waits for others; default '200ms'. */
   readonly linger?: Duration;
-  /**
-   * Batches at work at once; default 1. Jobs in hand at once are at most `size * max`, and never
-   * more than the worker's max.
-   */
+  /** Batches that run at once; default 1. The task holds at most `size * max` jobs, and never more than the worker's `max`. */
   readonly max?: number;
 }
 
-/** The compiler compares this table with the type. */
+/** The option names, for rejecting unknown ones. The compiler checks this table against the type. */
 export const batchOptionNames: NamesOf<BatchOptions> = { ...taskOptionNames, size: true, linger: true };
 
 /** What a batch handler gets beside its jobs. */
@@ -42,8 +39,8 @@ export interface BatchContext {
 }
 
 /**
- * Works on many jobs, and returns a Map from `job.key` to variables or an outcome, or nothing to complete them all. An error ends all
- * as it would end a single job. Any other result, or a missing entry, fails jobs for good, because their work may be done.
+ * Works on many jobs, and returns a Map from `job.key` to variables or an outcome, or nothing to complete them all. A thrown error applies
+ * to every job. Any other result, or a missing entry, fails jobs for good, because their work may be done.
  */
 export type BatchHandler<I = Variables, O = object> = (
   jobs: readonly Job<I>[],
@@ -65,7 +62,7 @@ interface Waiting {
   readonly resolve: (outcome: Outcome) => void;
 }
 
-/** A batcher as the handler of single jobs. */
+/** Presents a batch handler to the worker as an ordinary handler of single jobs. */
 export interface Batcher {
   readonly handler: Handler<never, object>;
   /**
@@ -111,7 +108,7 @@ export function createBatcher(options: BatchOptions, handler: AcceptedBatchHandl
       return new Promise<Outcome>((resolve) => {
         const one: Waiting = { job, ctx, resolve };
         waiting.push(one);
-        // Another worker may have a lost job: begun with the next batch, it would run twice.
+        // A job whose lease is lost leaves the queue. Another worker may have it, so it would run twice in the next batch.
         const leave = () => {
           if (!waiting.includes(one)) return;
           waiting = waiting.filter((other) => other !== one);
@@ -154,12 +151,12 @@ async function work(batch: readonly Waiting[], handler: AcceptedBatchHandler<nev
     log: first.ctx.log,
   };
   const ending = outcomesOf(batch, handler, context).then((outcomeOf) => {
-    // Only a handler that was told to stop may have left work undone.
+    // If the handler has noticed the abort, it may have left work undone, so its results are dropped and the jobs are given back.
     const isTold = watch.isNoticed;
     const reason: unknown = peekSignal(first.ctx).reason;
     const isLate = LeaseLost.is(reason) && reason.why === 'ended';
     if (isTold && isLate && isFinished(outcomeOf(first.job.key))) logResultDropped(first.ctx.log, first.job);
-    // The message for one job may have a sealed value of another.
+    // One job's error message may contain a decrypted value of another job, so the codec of every job redacts it.
     const sendable = (end: Outcome): Outcome => batch.reduce((rest, { job }) => redacted(rest, codecs.get(job)), end);
     for (const { job, resolve } of batch)
       resolve(isTold ? outcome.giveBack() : codecs.has(job) ? sendable(outcomeOf(job.key)) : outcomeOf(job.key));

@@ -1,4 +1,4 @@
-/** Applies the timeout of a task to the stores, schemas and sinks that the worker awaits around its handler. */
+/** Applies a task's timeout to the user callbacks that the worker awaits around the handler: schemas, codecs, stores and sinks. */
 import { TimedOut } from '../job/errors.ts';
 import type { Timing } from '../time/timing.ts';
 
@@ -12,7 +12,7 @@ export class CallbackClock {
     this.limitMs = limitMs;
   }
 
-  /** The time that the calls before the handler have used, in milliseconds. It counts towards one attempt only. */
+  /** Returns and resets the time used by calls before the handler, in milliseconds. So only the first attempt is charged for it. */
   takeSpentMs(): number {
     const spentMs = this.#spentMs;
     this.#spentMs = 0;
@@ -29,7 +29,7 @@ export class CallbackClock {
     }
   }
 
-  /** For any other call. It gets the whole timeout, so that a slow handler does not lose its result. Rejects with `TimedOut`. */
+  /** For a call after the handler. It gets a full timeout of its own, so that a slow handler keeps its result. Rejects with `TimedOut`. */
   after<T>(what: string, call: () => T): Promise<Awaited<T>> {
     return this.#limited(what, call, this.limitMs);
   }

@@ -1,19 +1,22 @@
-/** Compares a run with the job definition of its task. That supplies what the caller has left unset, and any other difference is a warning. */
+/**
+ * Reconciles an enqueued job (a "run") with the `defineJob` definition of its task. The definition supplies the retry options that the
+ * enqueuing caller left unset. If the caller set a different value, the run keeps it and the worker logs a warning.
+ */
 import { type JobDefaults, parseDuration } from '@millrace/client';
 import type { RawJob } from '../connection/gateway.ts';
 import type { Logger } from '../telemetry/log.ts';
 
 export type DefinitionCheck = (job: RawJob, log: Logger) => void;
 
-/** The name of an option, its value in the definition, and that of a run. The last is undefined if the broker does not tell. */
+/** An option's name, its value in the definition, and a reader of the run's value, which is undefined if the broker does not send it. */
 type Comparison = readonly [option: string, defined: unknown, actualOf: (job: RawJob) => unknown];
 
-/** The options that a run can take over from a failure. */
+/** The options of a definition that the worker sends with a failure, for the broker to apply where the run has none. */
 export type DefinedOptions = Pick<JobDefaults, 'attempts' | 'backoff' | 'onExhausted'>;
 
 type BackoffMs = { readonly from: number; readonly to: number };
 
-/** The bits of `runUnsetOptions`. */
+/** The bits of `runUnsetOptions`, by which the broker says which options the caller left unset. `end` stands for `onExhausted`. */
 const UNSET = { attempts: 1, backoff: 2, end: 4 };
 
 const STORED_BACKOFF = /"millrace:backoff":"(\d+)-(\d+)"/;
@@ -37,13 +40,19 @@ function msOf(duration: JobDefaults['delay']): number | undefined {
   }
 }
 
-/** Undefined if the definition sets none of them. A value that `enqueue` would refuse is left out, so that failures can be reported. */
+/**
+ * Extracts the {@link DefinedOptions}; undefined if the definition sets none. Invalid values are left out, because the broker would reject
+ * every failure that carried them.
+ */
 export function definedOptions({ attempts: given = 0, backoff, onExhausted }: JobDefaults): DefinedOptions | undefined {
   const [attempts, from, to] = [given >= 1 && (given | 0) === given ? given : undefined, msOf(backoff?.from), msOf(backoff?.to)];
   return (attempts ?? from ?? to ?? onExhausted) === undefined ? undefined : { attempts, backoff: { from, to }, onExhausted };
 }
 
-/** The broker takes the options over only with the first failure. Steps and the failure itself must count with them before that. */
+/**
+ * Applies the definition's options to the local copy of a job. The broker adopts them only with the first failure, but the handler's steps
+ * and that failure itself already depend on them.
+ */
 export function supplyOptions(job: RawJob, { attempts, onExhausted }: DefinedOptions): void {
   const { run, retries, runUnsetOptions = 0 } = job;
   if (attempts !== undefined && runUnsetOptions & UNSET.attempts)
@@ -51,7 +60,10 @@ export function supplyOptions(job: RawJob, { attempts, onExhausted }: DefinedOpt
   if (onExhausted !== undefined && runUnsetOptions & UNSET.end) Object.assign(job, { runFailsWhenExhausted: onExhausted === 'fail' });
 }
 
-/** The backoff of a job's steps: `stored`, which has the broker's defaults if the caller left it unset, or then that of the definition. */
+/**
+ * The backoff range for retries of a job's steps. It is `stored`, the run's own range, if the caller set one. Otherwise `stored` holds the
+ * broker's defaults, and the definition overrides them.
+ */
 export function stepBackoffOf(job: RawJob, stored: BackoffMs | undefined, defined: DefinedOptions | undefined): BackoffMs | undefined {
   if (stored === undefined || ((job.runUnsetOptions ?? 0) & UNSET.backoff) === 0) return stored;
   const to = msOf(defined?.backoff?.to);
@@ -59,7 +71,7 @@ export function stepBackoffOf(job: RawJob, stored: BackoffMs | undefined, define
   return { from, to: Math.max(from, to ?? stored.to) };
 }
 
-/** Each option that the definition sets is reported once. `taskAttempts` lowers the attempts of every run. */
+/** Creates the check, which warns at most once for each option. `taskAttempts` is the task's own cap on the attempts of every run. */
 export function definitionCheck({ attempts, backoff, onExhausted, queue }: JobDefaults, taskAttempts?: number): DefinitionCheck {
   const effective = (count = 0): number => Math.min(count, taskAttempts ?? count);
   const comparisons: readonly Comparison[] = [

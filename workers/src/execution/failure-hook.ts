@@ -1,4 +1,7 @@
-/** Calls the worker's option `onFailure` for one job. Only a worker with that option keeps its jobs for so long. */
+/**
+ * Calls the worker's `onFailure` option for one job. The hook needs the job's variables until the broker has confirmed the failure, so it
+ * is only created when that option is set.
+ */
 import { settle } from '../job/handler.ts';
 import type { Job } from '../job/job.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -17,17 +20,17 @@ export class FailureHook {
     this.#run = run;
   }
 
-  /** The failure is about to be sent. */
+  /** Remembers the failure that is about to be sent. */
   note({ message, retries }: FailCommand, cause: unknown): void {
     this.#failure = { error: cause ?? new Error(message), final: retries <= 0 };
   }
 
-  /** Call it when the broker has the failure, so that the hook finds the id of a failed run free. It never rejects. */
+  /** Call it after the broker has confirmed the failure, so that the hook can enqueue again with the failed run's id. Never rejects. */
   async call(log: Logger): Promise<void> {
     if (this.#failure === undefined) return;
     const job = this.#run.readAgain();
     try {
-      // A value that does not open may be why the job has failed.
+      // The job may have failed because a value cannot be decoded. The hook then gets the encoded variables.
       const variables = (await this.#run.codec?.decode(job.variables).catch(() => undefined)) ?? job.variables;
       await settle(this.#onFailure({ ...job, variables } as Job, this.#failure.error, { final: this.#failure.final }));
     } catch (error) {

@@ -1,4 +1,8 @@
-/** Makes the context that a handler gets beside its job. */
+/**
+ * Builds the `ctx` argument of a handler. `ctx.signal` and `ctx.log` are created lazily. Reading `ctx.signal` is also tracked, because the
+ * worker drops the late result of a handler that may have reacted to an abort. So the worker's own code uses the helpers here, which do not
+ * count as a read.
+ */
 
 import type { RawJob } from '../connection/gateway.ts';
 import type { JobContext } from '../job/context.ts';
@@ -9,7 +13,7 @@ import { type JobReporter, withCopies } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { SignalWatch } from './signal-watch.ts';
 
-/** What a context tells of its job. */
+/** The parts of a held job that its context exposes. */
 interface Subject {
   readonly raw: Pick<RawJob, 'key' | 'processInstanceKey'>;
   readonly task: { readonly type: string };
@@ -77,7 +81,7 @@ function sourceOf(ctx: JobContext): LazyContext[typeof SOURCE] | undefined {
   return Object.getOwnPropertyDescriptor(ctx, 'signal')?.get === lazySignal.get ? (ctx as Partial<LazyContext>)[SOURCE] : undefined;
 }
 
-/** The signal, for the worker's own use. Using `ctx.signal` would count as a handler that may obey it, whose late result is dropped. */
+/** Returns the signal without marking it as read by user code. Only for the worker's own use. */
 export function peekSignal(ctx: JobContext): AbortSignal {
   const source = sourceOf(ctx);
   return source ? (source.signal ?? source.job.lease.signal) : ctx.signal;

@@ -15,7 +15,7 @@ import type { FailureHook } from './failure-hook.ts';
 import type { JobRun } from './job-run.ts';
 import type { Lease } from './lease.ts';
 
-/** A job that has arrived, with the credit that it holds. */
+/** A job that has arrived, with the credit (one unit of the worker's `max`) that it occupies. */
 export interface Delivery {
   readonly raw: RawJob;
   readonly credits: SourceCredits;
@@ -35,7 +35,7 @@ class JobSummary {
   readonly retries: number;
   readonly hasStoredBackoff: boolean;
   readonly runEdition: RawJob['runEdition'];
-  /** Sent with a failure, if the run lacks options. */
+  /** The retry options of the task's job definition. Set only if the job was enqueued without some of them; a failure then sends them. */
   readonly definition: Task['definition'];
 
   constructor(raw: RawJob, task: Task) {
@@ -62,28 +62,28 @@ export class HeldJob {
   readonly cluster: Cluster;
   /** Times that this process has received the job, from 1. */
   readonly attempt: number;
-  /** It begins with the arrival. It is renewed while the job waits for its handler, too. */
+  /** Starts when the job arrives, and is also renewed while the job waits for its handler. */
   readonly lease: Lease;
   failureHook: FailureHook | undefined;
   /** When it arrived, in milliseconds since 1970. */
   readonly sinceMs: number;
   /**
-   * `waiting`: for a slot, for its rate, or for handlers that compute. `working`: its handler runs. `reporting`: the handler has
-   * ended, and the broker is being told.
+   * `waiting`: for a slot, for a rate limit, or behind CPU-bound handlers. `working`: its handler runs. `reporting`: the handler has ended,
+   * and the outcome is being sent to the broker.
    */
   phase: 'waiting' | 'working' | 'reporting' = 'waiting';
-  /** Those of the latest delivery, which has the newest journal. */
+  /** The headers of the latest delivery. They carry the newest version of the journal, the record of the job's durable steps. */
   headersJson: string;
-  /** The leak detector has reported it. */
+  /** The leak detector has already logged this job for outliving its lease. */
   leaked = false;
   /**
-   * The job arrived again before its stopped handler had ended, or before the broker confirmed its outcome. It is begun
-   * if that outcome was not its last one.
+   * A second delivery of the job, which arrived before the aborted handler had ended or before the broker had confirmed the outcome. It
+   * starts afterwards, unless that outcome has ended the job.
    */
   redelivery: Delivery | undefined;
-  /** Its interceptors and its handler, until they have ended or are abandoned. */
+  /** The execution of the interceptors and the handler. Cleared when they have ended or are abandoned. */
   run: JobRun | undefined;
-  /** That of the run, from then on. */
+  /** The journal of {@link run}, saved when that is cleared. */
   journal: Journal | undefined;
 
   constructor(id: string, { raw, credits, task, cluster, sinceMs }: Delivery, attempt: number, lease: Lease) {

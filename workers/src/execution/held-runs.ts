@@ -1,4 +1,7 @@
-/** Tells the clients of this process which runs a worker works on. They warn when a handler enqueues a job with the id of its own run. */
+/**
+ * Lets the clients in this process ask, over a Node diagnostics channel, whether a handler is working on a given run (an enqueued job). A
+ * client uses the answer to warn when a handler enqueues a job with the id of its own run.
+ */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Runner } from './runner.ts';
 

@@ -1,4 +1,4 @@
-/** A class, because V8 would pretenure the objects of a literal, and with them a value that the caller has just created. */
+/** Holds one value. It is a class because V8 would allocate a long-surviving object literal in the old generation (pretenuring). */
 class Slot<V> {
   value: V | undefined;
 

@@ -1,4 +1,8 @@
-/** Sends the progress and the log lines of one job to the broker: docs/reference/worker-protocol.md, "Progress and logs". */
+/**
+ * Buffers the progress reports (`ctx.report`) and log lines (`ctx.log`) of one job, and sends them to the broker about once a second. The
+ * job's outcome waits until they are flushed, but a failure to send them never fails the job. See docs/reference/worker-protocol.md,
+ * "Progress and logs".
+ */
 
 import type { JobCodec, ReportProgressRequest } from '@millrace/client';
 import { isCredential, REDACTED, withoutCredentials } from '@millrace/client/internal';
@@ -10,7 +14,7 @@ import type { LogFields, Logger } from '../telemetry/log.ts';
 import { type Cancel, pause, type Timing } from '../time/timing.ts';
 import type { Lease } from './lease.ts';
 
-/** Least time between two rounds of calls, in milliseconds. Only the last round of an attempt comes earlier. */
+/** The minimum time between two sends of the buffer, in milliseconds. A flush does not wait for it. */
 const INTERVAL_MS = 1_000;
 /** Longest time of a call, in milliseconds. */
 const CALL_MS_MAX = 10_000;
@@ -18,13 +22,13 @@ const CALL_MS_MAX = 10_000;
 const FLUSH_MS_MAX = 30_000;
 /** The pause before a call is repeated while an outcome waits, in milliseconds. */
 const REPEAT_MS = 250;
-/** Most lines that wait, which is all that the history keeps of a job, and most of one call. */
+/** The most lines in the buffer (the broker's history keeps no more for a job), and in one call. */
 const LINES_MAX = { waiting: 1_000, perCall: 100 };
-/** After these, the outcome could not be sent either. */
+/** Statuses that mean the broker is unreachable. A flush retries after them, because the outcome could not be sent either. */
 const OUTAGES: ReadonlySet<string | undefined> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED']);
-/** The broker keeps so many UTF-16 units of a text, and marks one that is longer. */
+/** The broker keeps this many UTF-16 units of a message. One more is sent, so that the broker sees and marks the truncation. */
 const TEXT_LENGTH_MAX = 1_000;
-/** The envelope of a sealed text with so many bytes is no longer than that. */
+/** The plaintext limit of an encrypted message, in bytes, so that its encoded form fits {@link TEXT_LENGTH_MAX}. */
 const SEALED_BYTES_MAX = 400;
 
 export type LogLevel = NonNullable<ReportProgressRequest['lines']>[number]['level'];
@@ -52,10 +56,10 @@ export class JobReporter {
   readonly #parts: ReporterParts;
   #progress: ProgressReport | undefined;
   readonly #lines: Line[] = [];
-  /** How many lines precede the waiting ones, and how many of those the broker knows of. The others were dropped. */
+  /** `#first` is the index of the first buffered line. The broker has confirmed `#confirmed` lines; those in between were dropped. */
   #first = 0;
   #confirmed = 0;
-  /** Of the last call. */
+  /** The gRPC status of the last call, if it failed. */
   #failure: string | undefined;
   #cancelTimer: Cancel | undefined;
   #sending: Promise<void> | undefined;
@@ -85,7 +89,7 @@ export class JobReporter {
     this.#plan();
   }
 
-  /** Sends what is left. Returns a promise while something is under way, which resolves in a limited time. */
+  /** Sends the rest of the buffer. Returns undefined if there is nothing to wait for, else a promise that resolves within 30 s. */
   flush(): Promise<void> | undefined {
     if (!this.#sending && !this.#hasNews()) return undefined;
     return new Promise((resolve) => {
@@ -122,7 +126,7 @@ export class JobReporter {
     return !this.#isUnsupported && !this.#parts.stop.aborted && (this.#progress !== undefined || this.#lines.length > 0);
   }
 
-  /** The first call waits too, so a short job makes only the one before its outcome. */
+  /** Schedules the next send. Even the first one is delayed, so a short job makes only one call: the flush before its outcome. */
   #plan(): void {
     if (!this.#sending && this.#hasNews()) this.#cancelTimer ??= this.#parts.timing.after(INTERVAL_MS, () => void this.#send());
   }
@@ -144,7 +148,7 @@ export class JobReporter {
     while (this.#failure === undefined && this.#first < end);
   }
 
-  /** Lines stay until the broker has them. The offset tells it which ones it has got before. */
+  /** Sends one chunk. Lines stay buffered after a transient failure; the offset lets the broker skip lines that it already has. */
   async #call(): Promise<void> {
     const { jobKey, gateway, channel, lease, log, stop, timing } = this.#parts;
     const [progress, offset, nowMs] = [this.#progress, this.#confirmed, timing.now()];
@@ -187,13 +191,13 @@ export function withCopies(logger: Logger, onLine: JobReporter['addLine']): Logg
 const warnedLoggers = new WeakSet<Logger>();
 const fieldsOfSdk = new WeakSet<LogFields>();
 
-/** Marks fields that the SDK has written, so that nobody is warned of them. */
+/** Marks log fields as the SDK's own, so that {@link warnOfSentFields} ignores them. */
 export function sdkFields(fields: LogFields): LogFields {
   fieldsOfSdk.add(fields);
   return fields;
 }
 
-/** Warns once for each worker. */
+/** Warns, once for each worker, that log fields reach the broker without the redaction of the user's logger. */
 export function warnOfSentFields(log: Logger, type: string, fields: LogFields): void {
   if (warnedLoggers.has(log) || fieldsOfSdk.has(fields)) return;
   warnedLoggers.add(log);
@@ -215,7 +219,7 @@ function lineOf(message: string, fields: LogFields | undefined, codec: JobCodec 
   return line;
 }
 
-/** The redaction of the program's logger cannot be seen from here, and the history keeps what it gets. */
+/** Redacts fields that look like credentials. The rules of the user's logger are unknown here, and the broker stores what it receives. */
 function fieldText(name: string, value: unknown): string {
   const text = textOf(value);
   return isCredential(name, value, text) ? REDACTED : text;

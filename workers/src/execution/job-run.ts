@@ -1,4 +1,8 @@
-/** One delivery of a job while its interceptors and its handler work: what its attempts start from, and what they save. */
+/**
+ * The state of one delivery of a job while its interceptors and handler execute. It creates, on first use, the writers of the job's
+ * checkpoints (`ctx.progress`), progress reports, logs and output, and its journal (the record of its durable steps). It flushes them
+ * before the outcome is sent. `latestRun` is the current call of the handler, of which a delivery can have several.
+ */
 
 import { checkVariables, type JobCodec } from '@millrace/client';
 import { encodeVariablesLeniently, FORMAT_OF_JOB, parseJson } from '@millrace/client/internal';
@@ -25,10 +29,13 @@ import type { Lease } from './lease.ts';
 import { type Output, OutputWriter } from './output-writer.ts';
 import { ProgressWriter, refusedCheckpoint } from './progress-writer.ts';
 
-/** The client sends what options have under this key, so that a full broker knows the job as a part of accepted work. */
+/** An `enqueue` option that names the calling job, so that a broker which refuses new work still accepts jobs from running handlers. */
 const CALLER = Symbol.for('millrace.callerOfJob');
 
-/** How long a waiting handler stays in the worker at most, in milliseconds. */
+/**
+ * How long a handler may "stay", in milliseconds: wait in memory for a sleep, message or call. After that the broker takes the job back
+ * ("parks" it), and a worker replays the handler later.
+ */
 const STAY_MS_MAX = 2_000;
 
 interface Subject {
@@ -69,7 +76,7 @@ export class JobRun implements AttemptScope {
   readonly beganAtMs: number;
   /** Ends the wait for a handler that was told to stop. */
   cancelWait: Cancel | undefined;
-  /** The incident that takes the place of the handler's outcome, if JSON could not hold a checkpoint. */
+  /** A failure that replaces the handler's outcome, because a checkpoint could not be serialized as JSON. */
   refusal: Outcome | undefined;
   latestRun: HandlerRun | undefined;
   /** Undefined until the handler uses a step. */
@@ -113,7 +120,7 @@ export class JobRun implements AttemptScope {
     if (client === undefined) return undefined;
     return (job, variables, options) => {
       const caller = { callerJobKey: BigInt(this.#raw.key), callerLeaseToken: this.#held.lease.token };
-      // The jobs of an old journal keep its format and its defaults.
+      // A journal in format 0, which an earlier SDK release has begun, enqueues jobs in that format and with that release's defaults.
       const ofHandler = { ...options, [CALLER]: caller, ...(this.journal?.isOld && { [FORMAT_OF_JOB]: 0 }) };
       return client.enqueue(job, variables, ofHandler);
     };
@@ -184,7 +191,7 @@ export class JobRun implements AttemptScope {
   }
 
   readAgain(from?: Job): Job {
-    // The same text has been read before, so it has no problem.
+    // The same JSON was parsed successfully on arrival, so `readJob` cannot return a problem.
     const job = from ?? (readJob(this.#raw, this.#held.cluster.id, this.codec !== undefined) as Job);
     if (!from && !this.#checkpoints) return job;
     return copyOfJob(job, { ...this.#checkpoints });
@@ -206,7 +213,7 @@ export class JobRun implements AttemptScope {
       this.refusal ??= refusedCheckpoint(error);
       return;
     }
-    // The values are those of this moment, in the form in which the broker would deliver them.
+    // Parsing the JSON again takes a snapshot of the values, in the form in which the broker would deliver them.
     const saved = parseJson(text || '{}') as object;
     if (this.latestRun?.admitCheckpoint() === false) return;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
@@ -245,7 +252,10 @@ export class JobRun implements AttemptScope {
     await this.#output.add(output, run, step);
   }
 
-  /** Takes what the handler logs. It leaves out lines of interceptors, which may be written for each job, and those that a replay repeats. */
+  /**
+   * Queues a line of `ctx.log` for the broker. It skips lines of interceptors, which would appear for every job, and INFO lines that a
+   * replay of the journal repeats.
+   */
   addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
     const { task, headersJson } = this.#held;
     if (!task.sendsLogs || !this.latestRun?.isRunning) return;
@@ -255,7 +265,7 @@ export class JobRun implements AttemptScope {
     if (reporter && fields && task.warnsOfLogFields) warnOfSentFields(this.#worker.log, this.#raw.type, fields);
   }
 
-  /** Undefined if the broker would take no report. */
+  /** Undefined if the broker would reject a report: the job has ended or is parked, or it has no lease token. */
   #openReporter(): JobReporter | undefined {
     const { cluster, lease } = this.#held;
     if (this.#hasEnded || this.journal?.isParked || lease.token === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** The lease of one job in hand: when it ends, how it is renewed, and what aborts the handler. */
+/**
+ * The lease of one job that the worker holds: the time for which the broker reserves the job. This file renews the lease, and aborts the
+ * handler's signal when the lease is lost.
+ */
 import type { Cluster } from '../connection/cluster.ts';
 import { GatewayError, type RawJob, statusOf } from '../connection/gateway.ts';
 import { LeaseLost } from '../job/errors.ts';
@@ -29,7 +32,7 @@ export interface LeaseTerms {
   readonly lifetimeMsMax: number;
 }
 
-/** After this time, a handler may well hang. In milliseconds. */
+/** A handler that has run this long may be hanging, in milliseconds. */
 export const LONG_MS = 3_600_000;
 /** Longest one renewal may take before it is tried again, in milliseconds. */
 const RENEWAL_MS_MAX = 10_000;
@@ -53,9 +56,9 @@ export class Lease {
   #controller: AbortController | undefined;
   #lost: LeaseLost | undefined;
   #lossListeners: Set<(lost: LeaseLost) => void> | undefined;
-  /** Names the latest activation of the job in commands; undefined when the broker gives no tokens. */
+  /** The fencing token of the job's latest activation, which commands carry. Undefined if the broker issues no tokens. */
   token: string | undefined;
-  /** Undefined until code of the user reads `ctx.signal`. */
+  /** Tracks whether user code has noticed an abort. Undefined until it reads `ctx.signal`. */
   signalWatch: SignalWatch | undefined;
 
   /** Opens the lease of a job that arrived at `sinceMs`, in milliseconds since 1970. */
@@ -69,7 +72,7 @@ export class Lease {
     this.#renews = terms.renew;
   }
 
-  /** Sets the first timer. The time since the arrival counts, because handlers may have computed meanwhile. */
+  /** Sets the first timer. It deducts the time since the arrival, because CPU-bound handlers may have delayed this call. */
   watch(nowMs: number): void {
     if (this.#cancelTimer === undefined) this.#schedule(this.#openedAtMs, nowMs - this.#openedAtMs);
   }
@@ -128,7 +131,7 @@ export class Lease {
     if (wasOver) this.#schedule(nowMs);
   }
 
-  /** The job came again, so its lease began anew. */
+  /** The broker has delivered the job again, which starts a new lease with a new token. */
   restart(token: string | undefined): void {
     this.token = token;
     const nowMs = this.#context.timing.now();
@@ -136,12 +139,12 @@ export class Lease {
     this.#schedule(nowMs);
   }
 
-  /** A call with this token was answered with NOT_FOUND. That says nothing if the job has come again meanwhile. */
+  /** Aborts the handler after a call with this token got NOT_FOUND, unless a redelivery has replaced the token meanwhile. */
   refused(token: string | undefined): void {
     if (token === this.token) this.abort('gone', `The broker has no job ${this.#jobKey} any more, or has given it to another worker`);
   }
 
-  /** Aborts the handler if the lease is over. In a process that stood still, the timer may come after the handler's end. */
+  /** Aborts the handler if the lease is over. Callers check this directly, because after a stall of the process the timer fires late. */
   expire(nowMs: number): void {
     if (nowMs >= this.#deadlineMs) this.abort('ended', `The lease of job ${this.#jobKey} ended before its handler did`);
   }
@@ -209,7 +212,7 @@ export class Lease {
   }
 }
 
-/** Gives new leases their timers after the present batch of input. A job that has ended by then needs none. */
+/** Starts the timers of new leases once the current I/O callbacks have run. A job that has already ended by then never needs a timer. */
 export class LeaseTimers {
   readonly #timing: Timing;
   readonly #unwatched: Lease[] = [];

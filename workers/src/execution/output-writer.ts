@@ -1,4 +1,9 @@
-/** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". One call is under way at a time. */
+/**
+ * Sends the output of one job (`ctx.emit`) to the broker, in order and in batches, one call at a time.
+ *
+ * Each output carries a `repetition`, a number that rises whenever the handler or a step runs again within one lease. The codec, if any,
+ * encrypts or offloads the data. See docs/reference/worker-protocol.md, "Output".
+ */
 
 import type { Api, JobCodec } from '@millrace/client';
 import { encodeVariables, parseJson } from '@millrace/client/internal';
@@ -14,9 +19,9 @@ import { pause, type Timing } from '../time/timing.ts';
 import { afterHandler, type CallbackClock } from './callback-clock.ts';
 import type { Lease } from './lease.ts';
 
-/** One call. It leaves the broker's limit room for what a codec adds. With so much queued, `emit` waits. */
+/** The size of one call, which leaves room below the broker's limit for what a codec adds. When this much is queued, `emit` waits. */
 const BATCH = { outputsMax: OUTPUTS_PER_CALL_MAX, bytesMax: 256 * 1024 };
-/** With so much queued, `emit` rejects: its caller does not wait for it. */
+/** When this much is queued, `emit` rejects. It only happens if the handler does not await `emit`. */
 const QUEUED = { outputsMax: 100_000, bytesMax: 16 * 1024 * 1024 };
 /** Longest time of a call, in milliseconds. */
 const CALL_MS_MAX = 10_000;
@@ -32,7 +37,10 @@ export interface Output {
 
 type Queued = Output & Pick<Api.EmittedOutput, 'step' | 'repetition'>;
 
-/** A checkpoint keeps the output that the broker has by then. So it follows the earlier output, and later output waits for it. */
+/**
+ * A checkpoint (`ctx.progress`) that is being written. The broker ties a checkpoint to the output stored so far, so the checkpoint waits
+ * for earlier output, and later output waits for the checkpoint.
+ */
 export interface PendingCheckpoint {
   /** How many outputs were added before it. */
   readonly outputs: number;
@@ -61,7 +69,7 @@ export function checkedOutput(name: string, data: object, codec: JobCodec | unde
   throw new NonRetryable(`Expected at most ${OUTPUT_BYTES_MAX} bytes in the output '${name}', but it has ${bytes}: emit it in parts`);
 }
 
-/** Data that JSON cannot hold would fail each further attempt in the same way. */
+/** Serializes the data. A failure is not retried, because every attempt would fail in the same way. */
 function textOfOutput(name: string, data: object, codec: JobCodec | undefined): string {
   try {
     return encodeVariables(codec ? (codec.pack(data) as object) : data) || '{}';
@@ -77,11 +85,11 @@ export class OutputWriter {
   /** How many outputs were added, and how many of them are stored or dropped. */
   #added = 0;
   #offset = 0;
-  /** Those who wait until the offset has reached their count. */
+  /** Callers of `storedUpTo`, sorted by the offset that they wait for. */
   readonly #waiting: { readonly count: number; readonly resolve: () => void }[] = [];
   #isSending = false;
   #failure: Error | undefined;
-  /** The call of the handler that has last emitted, its repetition, and the highest one of its steps. */
+  /** The call of the handler that emitted last. `#repetitions` has that call's repetition, and the highest one given out so far. */
   #run: object | undefined;
   #repetitions = { ofRun: -1, highest: -1 };
   readonly #ofStep = new Map<string, number>();
@@ -101,14 +109,14 @@ export class OutputWriter {
     return this.#added;
   }
 
-  /** The same for the first outputs. */
+  /** Like {@link stored}, but only for the first `count` outputs. */
   storedUpTo(count: number): Promise<void> | undefined {
     if (this.#offset >= count) return undefined;
     const place = this.#waiting.findLastIndex((waiter) => waiter.count <= count) + 1;
     return new Promise((resolve) => this.#waiting.splice(place, 0, { count, resolve }));
   }
 
-  /** `run`: the call of the handler. */
+  /** Queues an output. `run` identifies the call of the handler that emits it, and `step` the current try of a durable step, if any. */
   async add(output: Output, run: object, step: StepTry | undefined): Promise<void> {
     this.#throwIfFailed();
     if (this.#queue.length >= QUEUED.outputsMax || this.#queuedBytes >= QUEUED.bytesMax)
@@ -161,13 +169,13 @@ export class OutputWriter {
     this.#isSending = false;
   }
 
-  /** `emit` has returned for what is lost, so the job must neither complete nor go on behind it. */
+  /** Raises an incident after a batch was lost. `emit` has already resolved for that output, so the job must not continue or complete. */
   async #stopIfFailed(): Promise<void> {
     if (!this.#failure) return;
     const { jobKey, gateway, lease, stop } = this.#parts;
     const [leaseToken, message] = [lease.token ?? '', `Output of the handler was not stored: ${this.#failure.message}`];
     const command = { kind: 'fail', retries: ALWAYS_INCIDENT, message, backoffMs: 0, variables: undefined, leaseToken } as const;
-    // Without an answer, the job runs again after its lease.
+    // If this command fails, the job runs again when its lease has ended.
     await gateway.sendCommand(jobKey, command, { deadlineMs: CALL_MS_MAX, signal: stop }).catch(() => {});
     lease.refused(leaseToken);
   }

@@ -1,4 +1,7 @@
-/** Writes the checkpoints of one job, one call at a time, so that an older one never overwrites a newer one. */
+/**
+ * Writes the checkpoints of one job: the variables that a handler saves with `ctx.progress` for its next attempt. One call is under way at
+ * a time, so that an older checkpoint never overwrites a newer one. Each waits for the output (`ctx.emit`) that preceded it.
+ */
 
 import type { JobCodec } from '@millrace/client';
 import { type JobGateway, type RawJob, statusOf } from '../connection/gateway.ts';
@@ -25,14 +28,14 @@ export interface ProgressParts {
   readonly output: () => Pick<OutputWriter, 'added' | 'storedUpTo'> | undefined;
 }
 
-/** What takes the place of the handler's outcome if JSON could not hold a checkpoint. */
+/** The failure that replaces the handler's outcome if a checkpoint could not be serialized as JSON. */
 export function refusedCheckpoint(error: unknown): Outcome {
   return outcome.fail(`A checkpoint was refused: ${messageOf(error)}`, { retries: 0, cause: error });
 }
 
 export class ProgressWriter {
   readonly #parts: ProgressParts;
-  /** Checkpoints that wait for the call under way, merged. Those of a step are kept apart, under `true`. */
+  /** Unsent checkpoints, merged. Those saved inside a durable step are under `true`, because the broker reverts them when the step ends. */
   readonly #waiting = new Map<boolean, object>();
   /** How many outputs precede the latest checkpoint. */
   #outputs = 0;
@@ -48,7 +51,7 @@ export class ProgressWriter {
     return this.#writing;
   }
 
-  /** The checkpoint whose turn it is. */
+  /** The checkpoint that is being written, for which later output must wait. */
   get pending(): PendingCheckpoint | undefined {
     return this.#pending;
   }
@@ -79,7 +82,7 @@ export class ProgressWriter {
     const { raw, gateway, lease, stop, codec } = this.#parts;
     const variables = codec ? await afterHandler(this.#parts, 'the codec', () => codec.encode(codec.unpack(saved) as object)) : saved;
     const limits = { deadlineMs: PROGRESS_MS_MAX, signal: stop };
-    // Another worker may have the job, and checkpoints of its own.
+    // The lease is lost, so another worker may have the job, and this write would overwrite its checkpoints.
     if (lease.lost && lease.lost.why !== 'closing') return;
     const { token } = lease;
     try {
@@ -89,7 +92,7 @@ export class ProgressWriter {
       if (status !== 'NOT_FOUND' && status !== 'UNIMPLEMENTED') throw error;
       if (status === 'NOT_FOUND') {
         lease.refused(token);
-        // A job that has come again meanwhile gets the checkpoint with its new token.
+        // If the job was delivered again meanwhile, resend the checkpoint with the new lease token.
         if (lease.token !== token) this.#waiting.set(inStep, { ...saved, ...this.#waiting.get(inStep) });
         return;
       }

@@ -28,7 +28,7 @@ export interface Settled {
   readonly kind: SettledKind;
   /** Times that the command was sent. */
   readonly attempts: number;
-  /** For `gone`: an earlier attempt may have been the one that ended the job. */
+  /** For `gone`: an earlier try of the command got no response, so it may be what ended the job. */
   readonly ambiguous: boolean;
   /** Why the broker does not know the intended outcome; undefined when it does. */
   readonly problem: string | undefined;
@@ -37,7 +37,7 @@ export interface Settled {
 /** The command that fails a job. */
 export type FailCommand = Extract<JobCommand, { readonly kind: 'fail' }>;
 
-/** How failures are repeated that set no backoff themselves. */
+/** The backoff for failures that do not set one themselves. */
 export interface FailurePolicy {
   /**
    * Wait before the broker offers the job again. A function gets the retries left. Default: 1 s,
@@ -80,7 +80,7 @@ interface ReportedJob extends Pick<Job, 'key' | 'retries'> {
 
 type OnSettled = (settled: Settled) => void;
 
-/** The end of a job whose way an exception has cut short, such as that of a logger. */
+/** The result for a job whose processing was cut short by an unexpected exception, as from a logger. */
 export function interruptedBy(error: unknown): Settled {
   return { kind: 'unknown', attempts: 0, ambiguous: false, problem: messageOf(error) };
 }
@@ -90,7 +90,7 @@ export function report(job: ReportedJob, outcome: Outcome, context: ReportContex
   if (outcome.kind === 'later')
     return void Promise.resolve<Settled>({ kind: 'later', attempts: 0, ambiguous: false, problem: undefined }).then(onSettled);
   if (outcome.kind === 'giveBack' && outcome.backoff !== undefined) {
-    // Only a failure can name a wait. With the same retries it costs the job nothing.
+    // Only the fail command can carry a backoff. With unchanged retries it uses no attempt.
     const failure = { retries: job.retries, message: 'given back by the worker', variables: undefined, ...definitionOf(job) };
     const onEnd: OnSettled = (settled) => onSettled(settled.kind === 'failed' ? { ...settled, kind: 'given-back' } : settled);
     return new Attempts(job.key, { kind: 'fail', ...failure, backoffMs: durationMs(outcome.backoff) }, context, onEnd).send();
@@ -101,9 +101,8 @@ export function report(job: ReportedJob, outcome: Outcome, context: ReportContex
 }
 
 /**
- * The failure that takes the place of a refused command. The job is still ours, and only that command for it is
- * impossible: without a failure the job would wait until its lease ends, and come again for ever. Undefined: the
- * command has nothing more to leave out.
+ * Builds the failure to send after the broker has refused a command, as for invalid variables. Without one, the job would wait out its
+ * lease and come back forever. Returns undefined if the refused command was already minimal.
  */
 function withoutVariables(command: JobCommand, problem: string): FailCommand | undefined {
   if (command.kind === 'giveBack' || (command.kind === 'fail' && command.variables === undefined)) return undefined;
@@ -118,7 +117,7 @@ export function refusalText(refused: JobCommand | Outcome, problem: string): str
   return shortened(refused.kind === 'fail' ? `${reason}. This failure has none of its variables: ${refused.message}` : reason);
 }
 
-/** The attempts to send one command. Only a failed one pays for an async function. */
+/** Sends one command, and retries it. It uses callbacks, so that the usual case, success at the first try, needs no async function. */
 class Attempts implements Waiter {
   readonly #jobKey: Job['key'];
   readonly #command: JobCommand;
@@ -167,7 +166,7 @@ class Attempts implements Waiter {
     const errorClass = classifyError(statusOf(error), problem, asGatewayError(error).cause);
     if (errorClass === 'refused') return this.#refused(problem);
     if (errorClass === 'gone') {
-      // The gateway has answered.
+      // NOT_FOUND is a response, so the gateway is reachable.
       cluster.health.reached();
       return this.#settled('gone', problem);
     }
@@ -175,7 +174,7 @@ class Attempts implements Waiter {
     if (neverLeft) this.#unreached += 1;
     else this.#ambiguous ||= errorClass === 'retry-unknown';
     const random = () => timing.random();
-    // Tries that reached no gateway cost it nothing, and say nothing about how busy it is.
+    // Tries that never reached a gateway put no load on it, so they have their own, shorter backoff.
     const backMs = neverLeft
       ? backoffMs(this.#unreached - 1, random, { ceilingMs: UNREACHED_MS_MAX })
       : backoffMs(this.#count - this.#unreached - 1, random);
@@ -228,7 +227,7 @@ function definitionOf({ definition }: ReportedJob): Pick<FailCommand, 'definitio
   return definition && { definition };
 }
 
-/** The wire takes a whole number of 32 bits. */
+/** The retries to send: the handler's value, or else one less than the job has, as a non-negative 32-bit integer. */
 function retriesOf(job: ReportedJob, wish: number | undefined): number {
   const retries = Math.floor(Number(wish ?? Number.NaN));
   return Math.max(0, Math.min(Number.isNaN(retries) ? job.retries - 1 : retries, RETRIES_MAX));
@@ -242,7 +241,7 @@ function failBackoffMs(job: ReportedJob, wish: Duration | undefined, retries: nu
     const policy = typeof failure.backoff === 'function' ? failure.backoff(retries) : failure.backoff;
     return durationMs(wish ?? policy ?? defaultMs);
   } catch {
-    // A policy that cannot be read must not cost the job its command.
+    // A backoff function that throws, or an invalid duration, must not keep the failure from being sent.
     return defaultMs;
   }
 }

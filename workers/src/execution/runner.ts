@@ -1,6 +1,9 @@
 /**
- * Runs each job from its arrival until its outcome is settled: read it, keep its lease, call the
- * handler, report the outcome, and release the credit whatever happens.
+ * Takes each job from its arrival until its outcome is settled: parses it, renews its lease, calls the handler, and reports the outcome.
+ *
+ * Each job holds a credit, one unit of the worker's `max`, and the runner releases it whatever happens. A handler also needs a slot, which
+ * is only scarce after a waiting handler has lent its credit to another job. To "give back" a job is to return it to the broker without
+ * using a retry. A job is "parked" when the broker has taken it back while its handler waits for a sleep, message or call.
  */
 
 import type { Cluster } from '../connection/cluster.ts';
@@ -70,10 +73,10 @@ const LAST_REPORT_MS = 2_000;
 /** After these the outcome of the handler is not what the broker knows. */
 const unintendedKinds: ReadonlySet<Settled['kind']> = new Set(['unknown', 'refused', 'gone']);
 
-/** A job that is not ours any more needs no command. */
+/** The result for a job that the worker has lost, for which no command is sent. */
 const gone = (problem: string): Settled => ({ kind: 'gone', attempts: 0, ambiguous: false, problem });
 
-/** The broker has taken the job back already. */
+/** The result for a parked job. It needs no command, because the broker has already taken the job back. */
 const parked: Settled = { kind: 'given-back', attempts: 0, ambiguous: false, problem: undefined };
 
 /** Runs the jobs of a worker. No method throws. */
@@ -82,7 +85,7 @@ export class Runner {
   readonly #held = new InFlight<string, HeldJob>();
   readonly #givingBack = new Set<RawJob>();
   #runningHooks = 0;
-  /** Attempts by job, of jobs that failed here. */
+  /** The number of deliveries so far, by id, of jobs that may come back to this worker. It provides `ctx.attempt`. */
   readonly #attempts = new Map<string, number>();
   readonly #leaseTimers: LeaseTimers;
   #firstClusterId: string | undefined;
@@ -97,7 +100,7 @@ export class Runner {
     return this.#held;
   }
 
-  /** Jobs that nobody requested and that are on their way back. */
+  /** Jobs that arrived without a credit, and are being given back. */
   get givingBack(): ReadonlySet<RawJob> {
     return this.#givingBack;
   }
@@ -120,7 +123,7 @@ export class Runner {
       return this.#begin(id, delivery);
     }
     // A job that was failed or given back may arrive again before the result of that command,
-    // because jobs and results take different ways. That is no duplicate.
+    // because the two travel separately. That is no duplicate.
     if (earlier.phase !== 'reporting' && !earlier.run?.journal?.isParked) {
       metrics.duplicates += 1;
       if (task.onDuplicate === 'join' && !earlier.lease.lost) {
@@ -165,7 +168,7 @@ export class Runner {
     held.lease.abort('gone', message);
   }
 
-  /** Most workers have one cluster. Its keys serve as they are, which saves joining and hashing a text for each job. */
+  /** A job's id across clusters. Keys of the first cluster are used as they are, which saves building a string in the usual case. */
   #idOf(clusterId: string, key: string): string {
     this.#firstClusterId ??= clusterId;
     return clusterId === this.#firstClusterId ? key : `${clusterId}/${key}`;
@@ -181,7 +184,7 @@ export class Runner {
     const held = new HeldJob(id, delivery, (this.#attempts.get(id) ?? 0) + 1, lease);
     this.#held.set(id, held);
     this.#leaseTimers.add(lease);
-    // Half of the time for which the worker can keep the job is left for its handler. A long wait is better spent in the broker.
+    // A job may wait for a rate limit for half the time that the worker can keep it. With a longer wait it is given back.
     const waitMsMax = (task.renew ? Math.max(Math.min(task.lifetimeMsMax, LONG_MS), task.leaseMs) : task.leaseMs) / 2;
     const waiting = slots.take(held.slot, task.leaseMs / 10);
     if (!waiting) return this.#schedule(held, raw, waitMsMax);
@@ -209,7 +212,7 @@ export class Runner {
     });
   }
 
-  /** The steps are no async functions: each would cost a frame and promises that live until the broker has answered. */
+  /** The stages of a job are chained by callbacks. Async functions would keep frames and promises alive until the broker has answered. */
   #run(held: HeldJob, raw: RawJob, nowMs: number): void {
     try {
       this.#admit(held, raw, nowMs);
@@ -218,12 +221,12 @@ export class Runner {
     }
   }
 
-  /** Takes the next step after a wait. */
+  /** Continues with the job's next stage after a wait, and abandons the job if that throws. */
   #after<T>(held: HeldJob, wait: Promise<T>, step: (value: T) => void): void {
     wait.then(step).catch((error: unknown) => this.#abandon(held, interruptedBy(error)));
   }
 
-  /** Ends a job without a command. Its credit is not released at once, because its source may still be counting the batch. */
+  /** Ends a job without a command. The credit is released in a microtask, because the job's source may still be counting its batch. */
   #abandon(held: HeldJob, settled: Settled): void {
     held.lease.stop();
     held.phase = 'reporting';
@@ -259,10 +262,10 @@ export class Runner {
     else this.#after(held, working, (end) => this.#endWork(held, end));
   }
 
-  /** Goes on without a handler that does not end after its signal. */
+  /** After a lease is lost, gives the handler a short time to stop, and then continues without it. */
   readonly #onLost = (id: string, lease: Lease): void => {
     const held = this.#held.get(id);
-    // A handler that outlived its time-out may find its lease over when the job has long come again.
+    // Ignore the lease of an earlier delivery: an abandoned handler can notice its expiry long after the job was delivered again.
     if (held?.lease !== lease || !held.run) return;
     held.run.cancelWait = this.#context.timing.after(STOP_MS_MAX, () => {
       logAbandoned(this.#context.log, held.raw, lease.lost?.why);
@@ -293,7 +296,7 @@ export class Runner {
     else this.#settle(held, end, nowMs);
   }
 
-  /** Ends the work on a job. One that is left for later may keep its credit until its lease ends. */
+  /** Ends the work on a job, and reports the outcome. With `outcome.later('lease')`, the job keeps its credit until its lease ends. */
   #settle(held: HeldJob, end: Outcome, nowMs: number): void {
     held.lease.stop();
     held.phase = 'reporting';
@@ -303,7 +306,7 @@ export class Runner {
     this.#after(held, Promise.all([this.#handOver(held), kept]), () => this.#report(held, end, timing.now()));
   }
 
-  /** One try is enough: without it, the end of the lease only counts as one lost lease. */
+  /** Tells the broker that another program will report the outcome. It is not retried: at worst, the expiry counts as one lost lease. */
   async #handOver({ raw, cluster, lease }: HeldJob): Promise<void> {
     const { stop, log } = this.#context;
     try {
@@ -317,14 +320,14 @@ export class Runner {
   #report(held: HeldJob, end: Outcome, nowMs: number): void {
     const { lease, redelivery } = held;
     const { lost } = lease;
-    // Another worker has the job, or nobody: a command now could only do harm, unless it brings finished work.
+    // The job is lost, so send nothing. The exceptions: a closing worker still reports, and so does finished work whose lease expired.
     if (lost && lost.why !== 'closing' && !(lost.why === 'ended' && isFinished(end) && !this.#isDisplaced(held)))
       return this.#abandon(held, gone(lost.message));
     if (redelivery && isFinished(end)) lease.token = redelivery.raw.leaseToken;
     report(held.raw, recorded(end, held.raw), this.#reportContext(held, lease.token, nowMs), (settled) => this.#finish(held, settled));
   }
 
-  /** Keeps the finished work of a handler that outlived its lease. If this worker has the job again, the result ends that attempt. */
+  /** Reports the finished work of a handler that was abandoned after its lease. If the job is here again, success aborts that attempt. */
   #reportLate(held: HeldJob, end: Outcome): void {
     const { timing, stop } = this.#context;
     if (held.lease.lost?.why !== 'ended' || !isFinished(end) || stop.aborted || this.#isDisplaced(held)) return;
@@ -334,7 +337,7 @@ export class Runner {
     });
   }
 
-  /** Whether its key belongs to another job now. */
+  /** Whether the worker now holds a different job with this key, which happens after a broker's data was wiped. */
   #isDisplaced(held: HeldJob): boolean {
     return !isSameJob(held, this.#held.get(held.id) ?? held);
   }
@@ -359,7 +362,7 @@ export class Runner {
     const { timing, metricsOf, log, onEnd, onUnconfirmed } = this.#context;
     const { id, raw, credits, task, cluster, lease, redelivery } = held;
     const { kind, attempts, ambiguous, problem } = settled;
-    // A job that is gone for one activation may be open for a later one.
+    // `gone` may only mean that this activation is stale. In that case the job is still open, and a redelivery must run.
     const isSuperseded =
       attempts === 0 ? lease.lost?.why !== 'gone' || redelivery !== undefined : (redelivery?.raw.leaseToken ?? lease.token) !== lease.token;
     const isFinal = kind === 'completed' || kind === 'error-thrown' || (kind === 'gone' && !isSuperseded);
@@ -370,7 +373,7 @@ export class Runner {
     credits.release(1);
     if (unintendedKinds.has(kind)) {
       const fields = { code: `worker-job-${kind}`, type: task.type, jobKey: raw.key, cluster: cluster.id, problem };
-      // The broker has most likely written the first attempt, and its answer got lost.
+      // Most likely the broker applied an earlier try of the command, and its response was lost.
       if (kind === 'gone' && ambiguous) log.debug('job settled, as far as one can tell', fields);
       else if (kind === 'gone' && held.lease.lost?.why === 'gone') log.info('job taken away by the broker', fields);
       else log.warn('job not settled as intended', fields);

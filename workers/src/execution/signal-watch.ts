@@ -1,4 +1,7 @@
-/** Finds out whether a handler can have learnt that its signal has aborted. If it cannot, its result is finished work. */
+/**
+ * Detects whether a handler may have noticed that its AbortSignal has aborted. If it cannot have, it did not stop early, so the worker can
+ * report its result even though the lease has ended. User code gets a copy of the signal that records reads and listeners.
+ */
 import { getEventListeners } from 'node:events';
 
 const COPY = Symbol('copy');
@@ -7,7 +10,7 @@ interface CopiedSignal extends AbortSignal {
   readonly [COPY]: SignalCopy;
 }
 
-// Shared by all signals, for the same reason as the getters of a context.
+// All signals share these getters. V8 keeps a getter in the old generation, so a closure would keep its job alive for long.
 const notingReads: PropertyDescriptorMap = Object.fromEntries(
   ['aborted', 'reason', 'throwIfAborted'].map((name) => [
     name,
@@ -31,9 +34,9 @@ function hasMember(signal: AbortSignal, key: symbol): boolean {
 }
 
 /**
- * The members of a source that show a dependent signal. `AbortSignal.any` adds no listener, but Node sets members of each source
- * once the dependent signal has a listener; one without reads its sources when it is read. Where no member shows, as with the signals
- * of a test environment, every abort counts as noticed.
+ * The internal symbols that Node sets on a signal when a dependent signal (`AbortSignal.any`) gets a listener. They are found by
+ * experiment, because such a dependant adds no visible listener to its source. A dependant without listeners reads its source directly,
+ * which the getters above see. If no symbol is found, as in some test environments, every abort counts as noticed.
  */
 const dependantKeys = ((): readonly symbol[] => {
   // The signals of some test environments lack it.
@@ -63,7 +66,7 @@ class SignalCopy {
   noteRead(): void {
     if (!this.#source.aborted) return;
     this.isNoticed = true;
-    // An earlier listener of the source may have called the reader.
+    // The reader may be running inside an earlier abort listener of the source, before this copy has aborted.
     this.#follow();
   }
 

@@ -1,4 +1,7 @@
-/** Stores finished work through the outage of a store. Only the write is repeated, never the work. */
+/**
+ * Retries the write of a finished handler's result while the codec's key or object store is unavailable, so that the work need not be
+ * repeated. The codec encrypts values and moves large ones out of the broker.
+ */
 import { type JobCodec, MillraceError } from '@millrace/client';
 import type { JobContext } from '../job/context.ts';
 import { codecFailure, failureOf, messageOf, NonRetryable } from '../job/errors.ts';
@@ -53,7 +56,7 @@ export function storeRetriesOf(ctx: JobContext, scope: AttemptScope | undefined)
   };
 }
 
-/** How a job ends whose result its codec could not take. */
+/** The failure of a job whose handler succeeded, but whose result the codec could not encode. */
 export function failureOfEncoding(codec: JobCodec, error: unknown): FailOutcome {
   const failure = codecFailure(codec, error);
   return NonRetryable.is(failure) ? refusedResult(failureOf(failure), failure) : unstoredResult(error);

@@ -15,14 +15,17 @@ const FROM_MS = 1_000;
 const TO_MS = 3_600_000;
 const JITTER = 0.25;
 
-/** Wraps all interceptors, because `retry()` does not repeat a failure that has retries or a wait. Throws for invalid options. */
+/**
+ * Wraps the work on a job, outside all interceptors: `retry()` skips failures that already have retries or a backoff, so they must be
+ * filled in afterwards. Throws for invalid options.
+ */
 export function withAttempts(work: Work, type: string, { attempts, backoff }: Policy, timing: Timing): Work {
   if (attempts === undefined && backoff === undefined) return work;
   if (attempts !== undefined && !(Number.isInteger(attempts) && attempts >= 1))
     throw new RangeError(`Expected attempts of the task '${type}' to be a whole number from 1, but got ${attempts}`);
   const waitMs = backoff === undefined ? undefined : readBackoff(type, backoff, timing);
   return (job, ctx, scope) => {
-    // The broker counts an attempt only when the retries fall, so they are never raised. `deadLetter` reads the lowered number.
+    // Only ever lower the retries, because the broker counts an attempt only when they fall. `deadLetter` reads the lowered number.
     Object.assign(job, { retries: Math.min(job.retries, attempts ?? job.retries) });
     const apply = (end: Outcome): Outcome =>
       end.kind === 'fail' ? { ...end, retries: end.retries ?? job.retries - 1, backoff: end.backoff ?? waitMs?.(job.attempt ?? 1) } : end;

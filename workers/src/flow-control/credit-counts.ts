@@ -1,4 +1,9 @@
-/** The bookkeeping of the credit pool: it counts and checks, and decides nothing. */
+/**
+ * The bookkeeping of a worker's credits, which limit how many jobs it holds. It counts and checks, and decides nothing.
+ *
+ * A source is one poll loop or stream subscription. It requests jobs, and holds their credits from arrival until they are settled. A demand
+ * limit, such as a rate, further restricts requests. In a loan, a waiting job frees its credit for a while and then takes it back.
+ */
 import type { DemandLimit } from './demand-limit.ts';
 
 /** Counts of one job type, in jobs. */
@@ -16,7 +21,7 @@ export interface JobTypeCount {
 /** Counts of one source, in jobs. */
 export interface SourceCount {
   readonly jobType: JobTypeCount;
-  /** Its jobs are paid for by a pool at the broker when they arrive, so requesting them takes no credit. */
+  /** The source draws on credits that the worker has given the broker for several job types together. Its own requests take no credit. */
   readonly isPooled: boolean;
   readonly demandLimits: readonly DemandLimit[];
   held: number;
@@ -30,7 +35,7 @@ function check(holds: boolean, reason: string): void {
 /**
  * Counts the credits of a pool. `held + requested <= max` holds after every call: a call that would
  * break this, or would return credits that nobody has, throws and changes nothing. Only the end of
- * a loan may overdraw the pool, and then no credit is free until that is made up for.
+ * a loan may overdraw the pool, and then no credit is free until enough jobs have ended.
  */
 export class CreditCounts {
   readonly max: number;
@@ -84,7 +89,7 @@ export class CreditCounts {
     this.hold(source, jobs);
   }
 
-  /** Jobs have arrived whose credits are free. */
+  /** Counts jobs as held without a request. Their credits must be free. */
   hold(source: SourceCount, jobs: number): void {
     check(jobs * source.jobType.weight <= this.balance + this.#overdraft, 'more jobs arrived than credits are free');
     source.held += jobs;
@@ -109,7 +114,7 @@ export class CreditCounts {
     for (const limit of source.demandLimits) limit.settled?.(jobs);
   }
 
-  /** A loan begins or ends, or jobs are settled. */
+  /** Adjusts the held jobs by a signed number, when a loan begins or ends, or when jobs are settled. */
   changeHeld(jobType: JobTypeCount, jobs: number): void {
     jobType.held += jobs;
     this.#held += jobs * jobType.weight;

@@ -1,6 +1,9 @@
 /**
- * Decides which waiting source gets the free credits of a pool, and when credits move between
- * sources.
+ * Decides which waiting source gets a worker's free credits, and when credits move between sources.
+ *
+ * A credit is the right to hold one job. A source is a poll loop or a stream subscription for one job type and cluster. A stream leaves its
+ * credits at the broker until jobs use them, so idle streams must be asked to return credits. A "pooled" source has none of its own: it
+ * draws on credits that several job types share at the broker. Demand limits, such as a rate, cap what a source may request.
  */
 
 import type { Cancel, Timing } from '../time/timing.ts';
@@ -13,7 +16,7 @@ export interface SourceDemand extends Claim, SourceCount {
   readonly jobType: JobTypeCount & { readonly priority: number; readonly paused: boolean };
   /** Takes back credits that a stream has and does not need at once. Absent for polls. */
   readonly reclaim: ((jobs: number) => number) | undefined;
-  /** Jobs that it requests at most while other sources wait too. */
+  /** The most jobs that it may request while it shares the credits with other sources. It grows when polls come back full. */
   readonly window: number;
   /** Jobs that it wants now. */
   readonly limit: number;
@@ -43,14 +46,14 @@ const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
 const STREAM_TURN_MS = 1_000;
 
 const isActive = ({ isClosed, isPooled, jobType }: SourceDemand): boolean => !isClosed && !isPooled && !jobType.paused;
-/** Not so a poll that rests, as those beside a push stream do most of the time. */
+/** Whether a source needs a credit now. A poll loop that is resting, as the one beside a push stream mostly is, does not. */
 const competes = (source: SourceDemand): boolean =>
   isActive(source) && (source.reclaim !== undefined || source.isWaiting || source.requested > 0);
 const hasStreamCredits = ({ reclaim, isPooled, requested }: SourceDemand): boolean => reclaim !== undefined && !isPooled && requested > 0;
 const isFetchingBacklog = (source: SourceDemand): boolean => source.hasBacklog && source.requested > 0 && isActive(source);
 const revokesCredits = (limit: DemandLimit): boolean => limit.revokesCredits?.() === true;
 
-/** A rate may allow less than all these grants. Then the source that has waited longest goes first, so that none starves. */
+/** Orders the grants. A rate limit may not allow all of them, so the source that has waited longest goes first, and none starves. */
 function inTurn(grants: ReadonlyMap<SourceDemand, number>): Iterable<readonly [SourceDemand, number]> {
   if (grants.size < 2) return grants;
   const all = [...grants];
@@ -60,7 +63,7 @@ function inTurn(grants: ReadonlyMap<SourceDemand, number>): Iterable<readonly [S
 /**
  * Distributes credits in rounds. A round starts after the present batch of input, so that credits
  * which come free together are shared together. Its order:
- * 1. Paused sources and those behind a revoking limit give back what their streams have.
+ * 1. Streams return their credits if they are paused, or if a demand limit says so, as an open circuit breaker does.
  *    Sources that a pool at the broker pays for get all that their limits allow.
  * 2. A source that has waited too long behind higher priorities gets one job.
  * 3. The others get their shares by priority, and inside one priority by what they use of them.
@@ -196,7 +199,7 @@ export class CreditDistributor {
     const priorities = [...new Set(waiting.map(({ jobType }) => jobType.priority))].sort((a, b) => b - a);
     for (const priority of priorities) {
       const claims = waiting.filter(({ jobType }) => jobType.priority === priority);
-      // Slow jobs would take the credits that fast ones free while their next poll is under way.
+      // Reserve the share of types whose poll for a backlog is under way. Otherwise slow jobs would take the credits that fast ones free.
       const isRival = ({ jobType }: SourceDemand) => jobType.priority === priority && claims.every((claim) => claim.jobType !== jobType);
       const polling = [...this.#sources].filter((source) => isFetchingBacklog(source) && isRival(source));
       const grants = shareOut([...claims, ...polling], {
@@ -270,7 +273,7 @@ export class CreditDistributor {
     for (const source of waiting) {
       if (!source.isWaiting || !source.isHeldBack) continue;
       const exhausted = [...source.jobType.demandLimits, ...source.demandLimits].filter((limit) => limit.allowance(source.requested) < 1);
-      // The limit allows jobs again since the source was looked at: nothing will announce that.
+      // The limit has recovered since it was checked in this round, and no event will announce that.
       if (exhausted.length === 0) soonestMs = 0;
       for (const limit of exhausted) soonestMs = Math.min(soonestMs, limit.resumesInMs?.(source.requested) ?? Number.POSITIVE_INFINITY);
     }

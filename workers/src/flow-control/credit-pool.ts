@@ -1,6 +1,9 @@
 /**
- * The credits of a worker. A source may request a job only with a free credit, and the credit stays
- * taken until the job is settled. The pool knows no transport.
+ * The credits of a worker, which limit how many jobs it holds. A source (a poll loop or a stream subscription) may request a job only with
+ * a free credit, and the credit stays taken until the job is settled. This file knows no transport.
+ *
+ * A "pool at the broker" is something else: credits that a job stream has granted for several job types together. Here it is one source
+ * that requests the credits, and that pays for the jobs of its member sources.
  */
 
 import type { Timing } from '../time/timing.ts';
@@ -75,28 +78,31 @@ export interface SourceCredits {
   readonly isOverdrawn: boolean;
   /** True when other sources use the same pool. */
   readonly isShared: boolean;
-  /** True when its last poll was answered in full. Its share is then kept free during the next one, which therefore must not wait. */
+  /**
+   * True when its last poll returned as many jobs as it asked for. Its share is then reserved during the next poll, so that poll must
+   * return at once instead of waiting at the broker.
+   */
   readonly hasBacklog: boolean;
   /**
    * Waits for credits. Resolves with the number of jobs to request, 1 to `limit`, or with 0 when
    * the source is closed. One call at a time.
    */
   request(limit: number): Promise<number>;
-  /** Requests up to so many jobs at once and out of turn, as far as credits are free. Returns their number. */
+  /** Takes free credits for up to `limit` jobs at once, bypassing the fair distribution. Returns the number of jobs. */
   seize(limit: number): number;
   /** Ends a waiting `request` with 0. */
   withdraw(): void;
   /** Requested jobs have arrived. */
   received(jobs: number): void;
-  /** Jobs have arrived for credits that a pool at the broker has just given up. */
+  /** Counts jobs as held that a pool at the broker has paid for. That pool must have freed their credits just before. */
   hold(jobs: number): void;
-  /** How long a job that has arrived must wait for its limits, in milliseconds: see `DemandLimit.admit`. */
+  /** Returns how long an arrived job must wait for its rate limits, in milliseconds. Above `waitMsMax`, the job must be given back. */
   admit(waitMsMax: number): number;
   /** Requested jobs will not arrive. */
   cancelRequested(jobs: number): void;
   /** Held jobs are settled. */
   release(jobs: number): void;
-  /** Frees the credit of a held job until `endLoan`. */
+  /** Frees the credit of a held job that is only waiting, so that another job can use it until `endLoan`. */
   lend(): void;
   /** The job holds its credit again, even if none is free. */
   endLoan(): void;
@@ -119,7 +125,7 @@ class PooledJobType implements JobTypeCredits, JobTypeCount {
   readonly priority: number;
   readonly demandLimits: readonly DemandLimit[];
   readonly #distributor: CreditDistributor;
-  /** The pools of its unlimited sources. */
+  /** For each of its sources with `isUnlimited`: the pool at the broker that pays for it. */
   readonly pools = new Map<SourceCredits, SourceCredits>();
   held = 0;
   requested = 0;
@@ -172,7 +178,7 @@ class PooledSource implements SourceCredits, SourceDemand {
   readonly #admitting: readonly DemandLimit[];
   /** The pool at the broker that pays for its jobs. */
   readonly #payer: PooledSource | undefined;
-  /** Of such a pool: the credits that the jobs of its members hold. */
+  /** If this source is itself a pool at the broker: the credits that the jobs of its members hold. */
   #paid = 0;
   #resolve: ((jobs: number) => void) | undefined;
   held = 0;
@@ -253,7 +259,7 @@ class PooledSource implements SourceCredits, SourceDemand {
   received(jobs: number): void {
     this.#pool.counts.receive(this, jobs);
     this.#charge(jobs);
-    // Their requests no longer count against a rate.
+    // The arrived jobs no longer count as outstanding requests, so a rate limit may allow more now.
     if (this.#admitting.length > 0) this.#changed();
   }
 
@@ -319,7 +325,8 @@ class PooledSource implements SourceCredits, SourceDemand {
  *
  * These always hold:
  * - `held + requested <= max`. So the worker never has more jobs than `max`, whatever the broker
- * sends: a job without a requested credit is given back at once. The loans of staying handlers are the exception: see `Slots`.
+ * sends: a job without a requested credit is given back at once. The exception is a waiting handler that has lent its credit, and takes it
+ * back when none is free. `Slots` then limits the running handlers.
  * - Each credit is free, requested (the broker may send a job for it), or held (a job has it until
  * the broker has confirmed its outcome).
  * - A source that waits gets a credit at some time, whatever the others do.

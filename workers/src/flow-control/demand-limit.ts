@@ -3,7 +3,9 @@
  * leases do not run here.
  */
 
-/** Limits the demand of a job type or of one source. All figures in jobs. */
+/**
+ * Limits the requests of a job type, or of one source (a poll loop or a stream), as a rate or a circuit breaker does. All figures in jobs.
+ */
 export interface DemandLimit {
   /** How many more jobs may be requested now; Infinity for no limit. `requested`: jobs that the asking source still expects. */
   allowance(requested?: number): number;
@@ -12,7 +14,7 @@ export interface DemandLimit {
    * only `onChange` announces it.
    */
   resumesInMs?(requested?: number): number | undefined;
-  /** True while streams must also give back the credits that they already have. Default: false. */
+  /** True while streams must also withdraw the requests (credits) that they have already sent to the broker. Default: false. */
   revokesCredits?(): boolean;
   /** So many jobs have been requested. */
   reserve?(jobs: number): void;

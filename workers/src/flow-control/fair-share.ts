@@ -1,4 +1,7 @@
-/** Shares free credits among sources: the next one goes to the source that uses the least of its share. */
+/**
+ * Weighted fair sharing of a worker's free credits (job slots) among sources of jobs. The next credit goes to the source that uses the
+ * least of its share.
+ */
 
 /** A source that wants credits. */
 export interface Claim {
@@ -6,7 +9,7 @@ export interface Claim {
   readonly share: number;
   /** Credits that it holds or has requested. */
   readonly used: number;
-  /** All credits that it was given, divided by its share (stride scheduling). It decides between claims that use about the same. */
+  /** The credits that it has been given, divided by its share, as in stride scheduling. It breaks ties between claims. */
   pass: number;
 }
 
@@ -28,15 +31,15 @@ interface Candidate<C extends Claim> {
 }
 
 /**
- * Returns the jobs of each claim that gets any, and changes only the passes. When the next claim needs more credits than are
- * free, the rest is kept for it: otherwise light jobs would starve heavy ones.
+ * Returns how many jobs each claim is granted, and updates only `pass`. When the next claim needs more credits than are free, sharing stops
+ * and the rest is saved for it. Otherwise light jobs would starve heavy ones.
  */
 export function shareOut<C extends Claim>(claims: readonly C[], options: ShareOptions<C>): Map<C, number> {
   const grants = new Map<C, number>();
   const open = claims
     .map((claim) => ({ claim, weight: options.weightOf(claim), want: options.wantOf(claim), used: claim.used }))
     .filter(({ want }) => want >= 1);
-  // A claim that was idle or slow has not saved up turns.
+  // Raise lagging passes, so that a claim that was idle or slow cannot catch up in a burst.
   const passMin = Math.max(...open.map(({ claim, weight }) => claim.pass - weight / claim.share));
   for (const { claim } of open) claim.pass = Math.max(claim.pass, passMin);
   for (let { free } = options; open.length > 0;) {
@@ -54,7 +57,7 @@ export function shareOut<C extends Claim>(claims: readonly C[], options: ShareOp
   return grants;
 }
 
-/** Only a difference of a whole job counts, so that shares also hold with fewer credits than they need. */
+/** Usage decides only if it differs by a whole job, and otherwise the pass does. So shares hold over time even with very few credits. */
 function goesBefore(one: Candidate<Claim>, other: Candidate<Claim>): boolean {
   return isOneJobBehind(one, other) || (!isOneJobBehind(other, one) && one.claim.pass < other.claim.pass);
 }

@@ -30,8 +30,8 @@ export class HandlerScheduler {
   }
 
   /**
-   * When a message that is read now has arrived at the earliest, in milliseconds since 1970: it may
-   * have been in the socket while a handler computed.
+   * The earliest time at which a message that is read now can have arrived, in milliseconds since 1970. It may have waited in the socket
+   * while a handler blocked the event loop.
    */
   arrivedAtMs(): number {
     return this.#busySinceMs ?? this.#timing.now();

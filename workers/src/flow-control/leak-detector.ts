@@ -1,14 +1,16 @@
 /**
- * Finds credits that are held long after their lease has ended, although the worker abandons handlers and
- * gives up on reports by then. It only reports them.
+ * Detects jobs that still hold a credit (a slot of the worker) long after their lease has ended. That indicates a bug, because the worker
+ * should have abandoned the handler and stopped reporting by then. It only reports such jobs.
  */
 import type { HeldJob } from '../execution/held-job.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
 
-/** How often it looks, in milliseconds. */
+/** The interval between checks, in milliseconds. */
 const POLL_MS = 5_000;
 
-/** A look that is later than this follows a pause of the process, in which no job could be given up. Milliseconds. */
+/**
+ * A check that is this many milliseconds late follows a stall of the process. It is skipped, because no job could be released meanwhile.
+ */
 const LATE_MS_MAX = 1_000;
 
 /** Checks at intervals until it is cancelled. Reports each leak once. */

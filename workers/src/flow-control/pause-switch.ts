@@ -1,14 +1,11 @@
-/** Whether jobs of one type are wanted at the moment. Sources and runner ask it. */
+/** The pause state of one job type. Polls and streams stop while it is paused, and jobs that still arrive are returned to the broker. */
 
 /** The switch of one job type. */
 export interface PauseSwitch {
   readonly paused: boolean;
   pause(): void;
   resume(): void;
-  /**
-   * A signal that aborts at the next pause (at once while paused), or at `stop`; and how to forget
-   * it.
-   */
+  /** Returns a signal that aborts at the next pause (at once while paused) or at `stop`, and a function that removes its listener. */
   untilPaused(): { readonly signal: AbortSignal; readonly forget: () => void };
   /** Resolves when jobs are wanted, or at `stop`. */
   resumed(): Promise<void>;

@@ -1,6 +1,6 @@
 /**
- * Pauses and resumes job types: their demand, their sources, and the jobs that wait for a batch to
- * fill.
+ * Implements `pause` and `resume` of a worker. A pause stops a job type's requests, ends its polls and streams, and returns the jobs that
+ * wait for a batch to fill. `lanes` holds each job type's share of the worker's capacity.
  */
 
 import type { Task } from '../task.ts';
@@ -12,10 +12,7 @@ export interface Pauses {
   switchOf(type: string): PauseSwitch;
   /** Pauses one type, or all. Throws a RangeError for a type the worker does not work on. */
   pause(type: string | undefined, lanes: ReadonlyMap<string, JobTypeCredits>): void;
-  /**
-   * Resumes one type, or all; what waits for a batch may wait again unless the worker `isDraining`.
-   * Throws like `pause`.
-   */
+  /** Resumes one type, or all. Its batches accept jobs again, unless the worker `isDraining`. Throws like `pause`. */
   resume(type: string | undefined, lanes: ReadonlyMap<string, JobTypeCredits>, isDraining: boolean): void;
   /** Ends the sources of all types. */
   stop(): void;

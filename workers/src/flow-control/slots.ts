@@ -1,6 +1,9 @@
 /**
- * Keeps the running jobs of a worker to its `max`. Credits alone do that until a staying handler lends its own: when it goes on,
- * the broker may still have that credit, or have sent a job for it.
+ * A semaphore that limits the running handlers of a worker to its `max`.
+ *
+ * Credits, which limit the jobs requested from the broker, are normally enough for that. But a handler may "stay": wait in memory for a
+ * short sleep, message or call. It then lends its slot and credit to another job. When it wants to continue, the broker may already have
+ * sent a job for that credit, so one of the two must wait here.
  */
 
 import type { Cancel, Timing } from '../time/timing.ts';
@@ -13,12 +16,12 @@ const SLOT_WAIT_MS_MAX = 2_000;
 /** So many handlers of a task may stay at once, or its `max` if that is more. */
 const STAYING_MAX = 16;
 
-/** The claim of one job in hand. */
+/** One held job's right to run its handler. */
 export class Slot {
   readonly credits: SourceCredits;
   isTaken = false;
   isLent = false;
-  /** Since the slot was last lent. */
+  /** The time that the handler has stayed since the slot was last lent. */
   stayedMs = 0;
   stay: { readonly sinceMs: number; readonly cancel: Cancel } | undefined;
 
@@ -36,7 +39,7 @@ export class Slots {
   /** Handlers that go on after a stay. They are served first. */
   readonly #returning: Line = new Map();
   readonly #arrived: Line = new Map();
-  /** In credits. */
+  /** The free capacity, in credits. A job takes as many as its weight. */
   #free: number;
 
   constructor(max: number, timing: Timing, draining: AbortSignal) {
@@ -48,7 +51,7 @@ export class Slots {
     });
   }
 
-  /** Returns nothing if a job that has arrived has its slot at once, and otherwise whether it has got one in time. */
+  /** Takes a slot for a job that has arrived. Returns undefined if it got one at once, else a promise of whether it got one in time. */
   take(slot: Slot, waitMsMax: number): Promise<boolean> | undefined {
     if (this.#isAwaited || !this.#hasRoomFor(slot)) return this.#wait(slot, this.#arrived, waitMsMax);
     this.#occupy(slot);
@@ -75,7 +78,7 @@ export class Slots {
     return true;
   }
 
-  /** The handler of a stay is to go on. Resolves with whether it has a slot. */
+  /** Ends a stay, because the handler wants to continue. Resolves with whether it has a slot. */
   async endStay(slot: Slot, waitMsMax: number): Promise<boolean> {
     const { isLent } = slot;
     this.#stopStaying(slot);
@@ -166,7 +169,7 @@ export class Slots {
     });
   }
 
-  /** Light jobs do not overtake a heavy one. */
+  /** Gives free slots to waiting jobs in order. It stops at the first that does not fit, so that light jobs cannot starve a heavy one. */
   #serve(): void {
     for (const [slot, answer] of this.#line()) {
       if (this.#isTypeFull(slot)) continue;

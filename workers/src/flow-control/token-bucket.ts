@@ -76,8 +76,8 @@ class Tokens {
 }
 
 /**
- * Opens a full bucket. Requests and starts are counted apart, because a request may wait at the broker for any time. No
- * source expects more jobs than may start, so a job waits in the worker only when several sources deliver at once.
+ * Creates a full bucket. Requests and starts have separate tokens, because a request may wait at the broker for any time before its job
+ * arrives. No single poll or stream requests more jobs than may start, so a job waits in the worker only when several deliver at once.
  */
 export function createTokenBucket(rate: Rate, timing: Timing): DemandLimit {
   const requests = new Tokens(rate, timing);

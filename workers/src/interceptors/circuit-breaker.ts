@@ -75,10 +75,10 @@ export function circuitBreaker(options: CircuitBreakerOptions = {}): Interceptor
   );
 }
 
-/** A permanent failure blames the job, and says nothing about the service. */
+/** Whether an outcome says something about the service's health. A permanent failure blames the job, so it does not. */
 function isEvidence(end: Outcome): boolean {
   if (end.kind !== 'fail') return end.kind !== 'giveBack';
-  // The journal also makes an ordinary error of a step permanent.
+  // A durable step's ordinary error also ends up without retries, once it is recorded. It still counts against the service.
   return (end.retries ?? 1) > 0 || (StepFailed.is(end.cause) && end.cause.type !== 'NonRetryable');
 }
 
@@ -98,7 +98,7 @@ class Circuit {
   /** Jobs in hand that arrived while the circuit was half open. */
   #candidates = 0;
   #isTrying = false;
-  /** That of the last job that has failed, because only a failure opens the circuit. */
+  /** The logger of the last failed job. The circuit has none of its own, and it only changes state after some job has failed. */
   #log: Logger | undefined;
 
   constructor(type: string, options: CircuitBreakerOptions, timing: Timing) {
@@ -123,7 +123,7 @@ class Circuit {
     }
     const working = next(ctx);
     const ending = isTrial ? unlessAbandoned(working, peekSignal(ctx), this.#timing) : working;
-    // A trial that hangs must not hold back its job type, and one that is only slow would never be in time.
+    // A trial that takes too long closes the circuit. A hung one must not block the job type, and slow jobs must be able to pass.
     if (isTrial && !(await within(this.#timing, Math.max(10 * this.#openMs, TRIAL_MS_MIN), ending))) {
       this.#change('closed');
       return working;
@@ -161,12 +161,12 @@ class Circuit {
     if (this.#state === 'open' && this.#timing.now() >= this.#openedAtMs + this.#openMs) this.#change('half-open');
     if (this.#state === 'open' || this.#isTrying) return 0;
     if (this.#state === 'closed' || this.#triage.isSearching) return Number.POSITIVE_INFINITY;
-    // Each source may ask for the trial, because the one that asks first may never have a job.
+    // Each poll or stream may request a trial job, because the one that asks first may never get any.
     const isTaken = requested === undefined ? this.#isRequested : requested + this.#candidates > 0;
     return isTaken ? 0 : 1;
   }
 
-  /** Asks again after a job that did not arrive or decided nothing. It ends no trial, because the job may be older than the outage. */
+  /** Allows another request after a job that did not arrive or decided nothing. It ends no trial: the job may predate the outage. */
   #release(settledJobs: number): void {
     if (this.#state !== 'half-open') return;
     this.#candidates = Math.max(0, this.#candidates - settledJobs);

@@ -1,6 +1,12 @@
 /**
- * Tells bad jobs from a broken service: which failures a circuit counts, and which job is its trial. The rule is in
- * docs/reference/circuit-breaker.md, and all SDKs test it with proto/circuit-breaker-cases.json.
+ * Helps the circuit breaker to tell bad jobs from a broken service. It decides which failures count, and which job is the trial of a
+ * half-open circuit.
+ *
+ * The trial should be a job that is unlikely to fail by its own fault. To find one, a "search" postpones the arriving jobs for one pass
+ * while it compares their failure counts, and takes the best when it comes back. Every third search is "deep": it takes the newest of the
+ * best jobs, because bad ones may fill the head of the queue.
+ *
+ * The rules are in docs/reference/circuit-breaker.md, and all SDKs test them with proto/circuit-breaker-cases.json.
  */
 
 /** Failed jobs that are remembered, for brokers that count no attempts. One more, and all are forgotten. */
@@ -10,10 +16,10 @@ const SKIPPED_JOBS_MAX = 500;
 /** One trial in so many is the newest job, because bad ones may fill the head of the queue. */
 const DEEP_TRIAL_INTERVAL = 3;
 const PASS_MS_MIN = 1_000;
-/** A deep pass takes so many times the reach, up to so many short passes. */
+/** A deep pass lasts `REACH_FACTOR` times `#reachMs`, but no longer than `STRETCH_MAX` normal passes. */
 const REACH_FACTOR = 4;
 const STRETCH_MAX = 10;
-/** Failures in a row after which retries yield to other jobs. */
+/** After this many failures in a row, a closed circuit briefly postpones retried jobs in favour of new ones. */
 const STREAK_MIN = 3;
 
 export interface JobAttempt {
@@ -29,7 +35,7 @@ interface Search {
   readonly passMs: number;
   /** The fewest failures of a job in the first pass. */
   fewest: number;
-  /** How many such jobs it has found, and their highest serial number. */
+  /** How many jobs with that many failures the pass has seen. `newest` is their highest serial number. */
   found: number;
   newest: number;
 }
@@ -43,16 +49,19 @@ export class CircuitTriage {
   #failedTrials = 0;
   #wasTrialRetry = false;
   #search: Search | undefined;
-  /** Until then, a job that has never failed restarts the search. */
+  /** Until this time, a job that has never failed resets the search when it becomes the trial. */
   #restartsUntilMs: number | undefined;
-  /** The jobs that a successful trial has overtaken may be bad. They are excused during so many first attempts. */
+  /**
+   * A successful trial may have overtaken bad jobs. So for this many first attempts, failures of jobs older than the trial (with a serial
+   * number below `#excusedBelow`) do not count.
+   */
   #excuses = 0;
   #excusedBelow = 0;
-  /** The longest time that a first pass has needed for retries and known jobs. New arrivals do not prolong it. */
+  /** The longest time that a first pass has taken to get through the retried and already known jobs. New jobs do not prolong it. */
   #reachMs = 0;
   #newestKnown = 0;
   #streak = 0;
-  /** Undefined after a counted failure, until the next retry begins to yield. */
+  /** Until when retried jobs are postponed. Undefined after a counted failure: the next retried job then starts that period. */
   #yieldsUntilMs: number | undefined = 0;
 
   constructor(openMs: number) {
@@ -79,7 +88,7 @@ export class CircuitTriage {
     const isDeep = (this.#failedTrials + 1) % DEEP_TRIAL_INTERVAL === 0;
     const shortMs = Math.min(this.#openMs, Math.max(PASS_MS_MIN, Math.floor(this.#openMs / 10)));
     if (failures === 0 && (!isDeep || this.#wasTrialRetry)) {
-      // This trial may decide nothing, and must not use up the pass that looks for the jobs behind it.
+      // This trial may be inconclusive. Reset the search, so that the trial does not use up the time for seeing the jobs behind it.
       if (nowMs < (this.#restartsUntilMs ??= nowMs + STRETCH_MAX * shortMs)) this.#search = undefined;
       return 0;
     }
@@ -102,7 +111,7 @@ export class CircuitTriage {
     return isBest || elapsedMs >= 2 * passMs ? 0 : passMs;
   }
 
-  /** Notes the end of a job that is no trial. Returns whether it belongs into the window. */
+  /** Records the end of a job that is no trial. Returns whether it counts towards the circuit's failure ratio. */
   record(job: JobAttempt, hasFailed: boolean): boolean {
     const isFirst = this.#remember(job, hasFailed) === 0;
     const isExcused = this.#excuses > 0 && serialOf(job) < this.#excusedBelow;

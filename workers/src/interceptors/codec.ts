@@ -1,4 +1,8 @@
-/** Puts a codec around all other interceptors: they see plain values, and no outcome leaves without being encoded. */
+/**
+ * The outermost interceptor of a worker with a codec, which encrypts ("seals") values and moves large ones to an object store. It decodes
+ * the job's variables and its journal of durable steps on the way in, and encodes the outcome on the way out. So all other interceptors see
+ * plain values.
+ */
 
 import type { JobCodec, VariableCodec } from '@millrace/client';
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
@@ -10,7 +14,10 @@ import { clients, codecs, concealed, withTexts, withVariables } from '../job/job
 import { type Outcome, outcomeOfError } from '../job/outcome.ts';
 import { builtIn, type Conversion, type Interceptor } from './interceptor.ts';
 
-/** `declared`: see `openJob`. `isSent`: the outcome leaves the process, so its texts may be sealed. */
+/**
+ * `declared` lists the variables that the task fetches: empty for all, undefined if it does not say. `isSent` means that the outcome leaves
+ * the process, so its error messages may be encrypted and not only redacted.
+ */
 export function codecInterceptor(codec: VariableCodec, declared: readonly string[] | undefined, isSent = true): Interceptor {
   const convert: Conversion = async (job, scope) => {
     const own = scope?.codec as JobCodec;
@@ -32,7 +39,7 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
     async (job, ctx, next, scope) => {
       const own = codec.openJob(declared, job.tenantId, scope?.gateway && clients.get(scope.gateway));
       Object.assign(scope ?? {}, { codec: own, sealedVariables: job.variables });
-      // The variables come first, since the journal is sealed for their subject.
+      // Decode the variables first: they name the data subject, such as a customer, whose key encrypts the journal.
       const refusal = (await convert(job, scope)) ?? (await beforeHandler(scope, 'the codec', () => scope?.readJournal?.()));
       if (refusal) return refusal;
       return withTexts(await encoded(await next(ctx), own, ctx, scope), (text) => (isSent ? concealed(text, own) : own.redact(text)));

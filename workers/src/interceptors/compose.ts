@@ -1,4 +1,11 @@
-/** Makes one function of interceptors and a handler. The rules of an attempt hold at each layer, whoever wrote the interceptor. */
+/**
+ * Composes a task's interceptors and its handler into one function. At every layer it enforces the rules of an attempt, whoever wrote the
+ * interceptor: an error becomes an outcome, a repeated `next` starts from the delivered job, and code that was aborted does not decide the
+ * outcome.
+ *
+ * A job with durable steps is replayed from its journal. A failure that keeps the handler from replaying is marked as a "departure": it
+ * leads to an incident instead of failing the run, so that the run can continue after a fix.
+ */
 
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
 import { clockOf } from '../execution/attempt-clock.ts';
@@ -54,7 +61,7 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
   const isBuiltIn = builtInOf(interceptor) !== undefined;
   const converts = builtInOf(interceptor)?.convert !== undefined;
   const conversions = outside.flatMap((other) => builtInOf(other)?.convert ?? []);
-  // What an interceptor of the user has done to the job cannot be done again, so a layer that may repeat keeps a copy.
+  // A user interceptor's changes to the job cannot be redone. So a layer inside one keeps a copy if it may call `next` again.
   const keepsCopy = (!isBuiltIn || interceptor.layer === 'retry') && outside.some((other) => builtInOf(other) === undefined);
   return async (job, ctx, scope) => {
     let calls = 0;
@@ -72,15 +79,17 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
     try {
       const result: unknown = await (isBuiltIn ? wrap(job, ctx, callNext, scope) : wrap(job, ctx, callNext));
       if (!isOutcome(result)) throw new TypeError('An interceptor must return an outcome: that of next, or its own');
-      // A schema or a codec has kept the handler from a run that another version of the worker has begun.
+      // A schema or a codec has rejected a job that another version of the worker has begun. If the failure is permanent, return the job to
+      // the broker ("hand it back"), so that a worker with matching code can take it.
       if (converts && calls === 0 && result.kind === 'fail' && scope.isReplay)
         return unlessStopped(result.retries === 0 ? await handBack(scope, scope.openJournal(), result) : asDeparture(result), scope);
-      // The attempt had ended by itself when the worker lost the job or began to close.
+      // Keep an outcome that the attempt had reached by itself before the worker lost the job or began to close.
       const stands = result.kind === 'fail' ? isBuiltIn && scope.lost?.why === 'closing' : last !== undefined && isResult(last);
       if (stands) return result;
       return scope.lost && last?.kind === 'giveBack' ? outcome.giveBack() : unlessStopped(result, scope);
     } catch (error) {
-      // An interceptor of the user may have rolled the work back. A built-in one has not.
+      // An error after the handler's success: a user interceptor may have rolled the work back, so its error is an ordinary failure. A
+      // built-in one has not, so the work must not be repeated.
       const hasSucceeded = isBuiltIn && last !== undefined && (isFinished(last) || followsSuccess(last));
       const end = hasSucceeded ? unstoredResult(error) : outcomeOfError(error);
       const isBeforeReplay = calls === 0 && end.kind === 'fail' && end.retries === undefined && scope.isReplay;
@@ -89,7 +98,7 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
   };
 }
 
-/** Converts the variables of a further attempt as those of the first were. */
+/** Runs the outer layers' conversions (codec, schema) on the variables of a repeated attempt. Returns an outcome if one rejects them. */
 async function refusalOf(job: Job, conversions: readonly Conversion[], scope: AttemptScope): Promise<Outcome | undefined> {
   for (const convert of conversions) {
     const refusal = await convert(job, scope).catch(outcomeOfError);
@@ -98,7 +107,7 @@ async function refusalOf(job: Job, conversions: readonly Conversion[], scope: At
   return undefined;
 }
 
-/** A run with steps can end while its handler still waits, as when the job is parked. */
+/** Awaits the handler's outcome. With durable steps it can come before the handler's promise settles, as when the job starts to sleep. */
 function outcomeAfter(result: unknown, run: HandlerRun, ctx: JobContext, scope: AttemptScope): Promise<Outcome> {
   return new Promise((resolve) => {
     run.onEnd = (end) => resolve(decided(end, ctx, scope));
@@ -113,7 +122,7 @@ function decided(end: Outcome, ctx: JobContext, scope: AttemptScope): Outcome {
   return unlessStopped(clockOf(ctx)?.verdict ?? end, scope);
 }
 
-/** Code that was told to stop decides nothing. Only work that was finished unaware of the signal is kept. */
+/** Replaces the outcome with a give-back if the job is lost. Only a result that was reached without noticing the abort is kept. */
 function unlessStopped(end: Outcome, scope: AttemptScope): Outcome {
   if (end.kind === 'fail') scope.checkLease();
   const { lost } = scope;

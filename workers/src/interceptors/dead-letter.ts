@@ -17,7 +17,10 @@ import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** A job that has used up its retries. */
 export interface DeadLetter {
-  /** Its sealed and stored variables are envelopes, which `codec.decode` opens. A client with the codec can enqueue them again. */
+  /**
+   * With a codec, its encrypted and offloaded variables are still encoded. `codec.decode` reads them, and a client with the codec can
+   * enqueue them again as they are.
+   */
   readonly job: Job;
   readonly message: string;
   readonly cause: unknown;
@@ -62,7 +65,7 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
       });
     } catch (error) {
       ctx.log.error('dead letter not taken', { code: 'worker-dead-letter-failed', jobKey: job.key, error: messageOf(error) });
-      // An incident keeps the job too, without repeating its work.
+      // The handler has succeeded, but its result was unusable. Force an incident, which keeps the job without repeating the work.
       if (followsSuccess(result)) return asDeparture({ ...result });
       return outcome.fail(result.message, { retries: 1, backoff: options.sinkBackoff ?? '30s', cause: result.cause });
     }
@@ -70,18 +73,21 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
   });
 }
 
-/** A sink keeps what it gets, so it gets no opened value. */
+/** The job with its variables still encoded. A sink stores what it gets, so it must not see decrypted values. */
 function asSent(job: Job, scope: AttemptScope | undefined): Job {
   try {
     const variables = scope?.sealedVariables ? (withBinaryFlagged(scope.sealedVariables) as Job['variables']) : passedOn(job.variables);
     return variables === job.variables ? job : { ...job, variables };
   } catch {
-    // Its variables are no JSON.
+    // The variables could not be parsed.
     return job;
   }
 }
 
-/** A client would take an inline binary value for data. See "Variables that are encoded already" in docs/reference/codec-format.md. */
+/**
+ * Adds the flag `encoded` to inline binary values. Without it, a client that enqueues the variables again would treat their encoded form as
+ * plain data. See "Variables that are encoded already" in docs/reference/codec-format.md.
+ */
 function withBinaryFlagged(part: unknown, name = ''): unknown {
   if (typeof part !== 'object' || part === null) return part;
   if (Array.isArray(part)) return part.map((item) => withBinaryFlagged(item));

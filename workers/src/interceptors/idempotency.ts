@@ -20,7 +20,7 @@ import { realTiming } from '../time/timing.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
 import { KeyClaim } from './key-claim.ts';
 
-/** Where completions are remembered. With a codec it gets their variables as the broker does, with envelopes. */
+/** Where completions are remembered. With a codec, the variables are stored in encoded form, as in the broker. */
 export interface CompletionStore {
   /** What was set for this key; undefined when nothing was. */
   get(key: string): Promise<Completion | undefined> | Completion | undefined;
@@ -40,7 +40,7 @@ export interface Completion {
   readonly result?: JobResult | undefined;
 }
 
-/** What is the same, and where it is remembered. */
+/** Options of `idempotency`. */
 export interface IdempotencyOptions {
   /** Default the memory of this process, for 10,000 completions. */
   readonly store?: CompletionStore;
@@ -51,7 +51,7 @@ export interface IdempotencyOptions {
 /** Completions the default store keeps. */
 const COMPLETIONS_MAX = 10_000;
 
-/** No earlier SDK reads these, and copies for it would use up their room. */
+/** The in-memory stores. No earlier SDK release can share one, so they skip the compatibility copies, which would use up their capacity. */
 const memoryStores = new WeakSet<CompletionStore>();
 
 /** Keeps the last completions in the memory of this process. */
@@ -70,7 +70,10 @@ export function memoryStore(max = COMPLETIONS_MAX): CompletionStore {
   return store;
 }
 
-/** A handler may change an object that it has returned. While it has not, readers get that object, with its classes. */
+/**
+ * Guards against a handler that changes its result after returning it. While the result is unchanged, readers get the original object with
+ * its classes. After a change, they get a parsed copy of the earlier JSON.
+ */
 function snapshotOf(completion: Completion): () => Completion {
   const text = jsonOf(completion);
   return () => (text === undefined || text === jsonOf(completion) ? completion : (parseJson(text) as object as Completion));
@@ -95,8 +98,8 @@ const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
 
 /**
  * Completes a job that was done before with the same variables and decision, without running its handler again.
- * Equal jobs that run at the same time share one run. While one is away with unfinished steps, the attempts of the others fail.
- * Jobs of different types or tenants are never equal.
+ * Equal jobs that run at the same time share one run. While one has unfinished durable steps and is outside the worker, as during a sleep,
+ * the attempts of the others fail. Jobs of different types or tenants are never equal.
  *
  * @example
  * worker({ use: [idempotency({ keyOf: (job) => job.variables.orderId as string })] });
@@ -119,10 +122,10 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
     const codec = options.store && scope?.codec;
     for (let shared = running.get(key); shared; shared = running.get(key)) {
       const end = await shared;
-      // A run that was stopped says nothing about this job.
+      // An equal job that was given back has no result to share, so this job must run itself.
       if (end.kind !== 'giveBack') return end;
     }
-    // With the default key, no other job is equal.
+    // A claim reserves the key for a job with unfinished durable steps. The default key needs none, because no other job shares it.
     const claim = options.keyOf && new KeyClaim(store, key, job, scope);
     let conflict: string | undefined;
     const once = async (): Promise<Outcome> => {
@@ -142,10 +145,10 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
       if (claim) await updateClaim(claim, end, ctx, scope);
       return end;
     };
-    // It begins with the query to the store: the answer may be older than the end of an equal job.
+    // The shared execution includes the store lookup. Otherwise a lookup could miss an equal job that finishes meanwhile.
     const run = once();
     const shared = unlessAbandoned(run, peekSignal(ctx), scope?.timing ?? realTiming)
-      // The job that waits for this one may own the key.
+      // A conflict with a claim is not shared, because the job that waits for this one may be the claim's owner.
       .then((end) => (conflict === undefined ? end : undefined) ?? outcome.giveBack(), outcomeOfError)
       .finally(() => running.delete(key));
     running.set(key, shared);
@@ -193,7 +196,7 @@ async function updateClaim(claim: KeyClaim, end: Outcome, ctx: JobContext, scope
   }
 }
 
-/** False for values whose text is the same for all jobs, which would then share one result. */
+/** False for missing values and plain objects. They convert to the same string for all jobs, which would then share one result. */
 function isKey(key: unknown): boolean {
   if (Array.isArray(key)) return key.every(isKey);
   return key !== undefined && key !== null && key.toString !== Object.prototype.toString;
@@ -212,8 +215,9 @@ async function readEntry(store: CompletionStore, key: string): Promise<Completio
 }
 
 /**
- * For a store that earlier SDKs may have filled, or still use during a rollout. They know only the plain key, so that gets a copy.
- * A mark tells such a copy from their own entries. It has a key of its own, because a store need not keep unknown members.
+ * Reads a store that earlier SDK releases may have filled, or still use during a rollout. They know only the plain key, without tenant and
+ * job type, so each completion is copied to it. A marker entry tells such a copy from an entry of an earlier release. The marker has its
+ * own key, because a store need not keep unknown members.
  */
 async function readSharedEntry(store: CompletionStore, plainKey: string, scopedKey: string): Promise<CompletionEntry> {
   const markKey = `millrace-scoped:${plainKey}`;

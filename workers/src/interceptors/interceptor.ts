@@ -1,4 +1,4 @@
-/** What an interceptor is, and where it stands among the others. */
+/** The type of an interceptor, which wraps a handler like middleware, and the fixed order of layers in which interceptors are nested. */
 
 import type { AttemptScope } from '../execution/attempt.ts';
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
@@ -59,7 +59,7 @@ export type Layer = (typeof layers)[number] | 'retry';
  */
 export interface Interceptor<Needs extends object = object, Adds extends object = object> {
   (job: Job, ctx: JobContext & Needs, next: (ctx: JobContext & Needs & Adds) => Promise<Outcome>): Promise<Outcome>;
-  /** Makes the limit of a task's demand. */
+  /** Creates a limit on how many jobs the task requests from the broker, as a rate limit or a circuit breaker does. */
   demandLimit?(task: TaskContext): DemandLimit;
   /** Default: `user`. */
   readonly layer?: Layer;
@@ -68,7 +68,7 @@ export interface Interceptor<Needs extends object = object, Adds extends object 
 /** Any interceptor, for lists of them. */
 export interface AnyInterceptor {
   (job: Job, ctx: never, next: (ctx: unknown) => Promise<Outcome>): Promise<Outcome>;
-  /** Makes the limit of a task's demand. */
+  /** Creates a limit on how many jobs the task requests from the broker. */
   demandLimit?(task: TaskContext): DemandLimit;
   /** Default: `user`. */
   readonly layer?: Layer;
@@ -79,7 +79,7 @@ export function atLayer<I extends AnyInterceptor>(layer: Layer, interceptor: I):
   return Object.assign(interceptor, { layer });
 }
 
-/** An interceptor of this package. It has no scope when an interceptor of the user calls it. */
+/** An interceptor of this package. It also gets `scope`, the worker's internal state of the job, unless user code calls it directly. */
 export type BuiltIn<Adds extends object = object> = (
   job: Job,
   ctx: JobContext,

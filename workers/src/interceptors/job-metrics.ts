@@ -11,7 +11,7 @@ import { observe } from './observe.ts';
 export interface JobRecorder {
   /** A handler began. */
   started(type: string, cluster: string): void;
-  /** A handler ended so after so many milliseconds. */
+  /** A handler has ended with this outcome, after `durationMs` milliseconds. */
   ended(type: string, cluster: string, outcome: Outcome['kind'], durationMs: number): void;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Keeps the key of `idempotency` for a job that has begun its steps and has left the worker, as when it sleeps. An equal job has
- * another journal, so it would run those steps again.
+ * Reserves a key of the `idempotency` interceptor for a job that has begun its durable steps and has left the worker, as when it sleeps.
+ * Another job with the same key has its own record of steps, so it would repeat them. The reservation (the "claim") is an entry in the
+ * interceptor's store that names the owning job.
  */
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
 import type { Job } from '../job/job.ts';
@@ -41,7 +42,7 @@ export class KeyClaim {
     const owner = ((await this.#store.get(this.#key))?.variables ?? {}) as Owner;
     const { jobId, elementInstanceKey } = owner;
     const job = this.#job;
-    // A move keeps only the id, and a restart only the keys.
+    // Either may identify the owner. A move to another partition keeps only the job id, and `ctx.restart` keeps only the element's key.
     this.#isOwn = jobId === (job.id ?? job.key) || elementInstanceKey === job.elementInstanceKey;
     if (jobId === undefined || this.#isOwn || (await this.#isReleasedBy(owner))) return undefined;
     return (
@@ -50,7 +51,7 @@ export class KeyClaim {
     );
   }
 
-  /** Notes how this job leaves the worker. */
+  /** Updates the claim after an attempt: takes it if the job has unfinished steps, and releases it if the job has ended for good. */
   async update(end: Outcome): Promise<void> {
     const job = this.#job;
     const isOver = isFinished(end) || (end.kind === 'fail' && (end.retries ?? job.retries - 1) <= 0 && !isDeparture(end));
@@ -60,7 +61,9 @@ export class KeyClaim {
     await this.#store.set(this.#key, { variables: owner });
   }
 
-  /** No worker hears of a job that is canceled while it sleeps. Without an answer, the claim stands. */
+  /**
+   * Asks the broker whether the owner has ended, because no worker is told when a sleeping job is canceled. If in doubt, the claim stands.
+   */
   async #isReleasedBy({ runKey, elementInstanceKey }: Owner): Promise<boolean> {
     const client = this.#scope?.gateway && clients.get(this.#scope.gateway);
     if (runKey === undefined) {

@@ -28,7 +28,7 @@ export interface RetryOptions {
   readonly shouldRetry?: (failure: FailOutcome, job: Job) => boolean;
 }
 
-/** The end of a lease that is kept for reporting the last failure, in milliseconds; a quarter of a short lease. */
+/** The time before the end of a lease that is reserved for reporting the last failure, in milliseconds. At most a quarter of the lease. */
 const REPORT_MS_MAX = 500;
 
 const optionNames: NamesOf<RetryOptions> = { attempts: true, backoff: true, retries: true, delay: true, maxDelay: true, shouldRetry: true };
@@ -65,7 +65,7 @@ export function retry(options: RetryOptions = {}): Interceptor {
       if (number + 1 > attempts || !shouldRetry(last, job)) return last;
       attempt.close();
       repetition.onPlanned?.();
-      // The lease may be renewed meanwhile, so each step waits only as long as it is known to last.
+      // Wait in parts, each no longer than the lease is known to last, because the lease may be renewed meanwhile.
       let waitMs = exponentialBackoffMs({ firstMs: delayMs * (1 + timing.random()), maxMs: delayMsMax }, number - 1);
       do {
         const stepMs = Math.min(waitMs, leftMs());

@@ -12,7 +12,7 @@ import { type Duration, durationMs } from '../time/duration.ts';
 import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
 import { builtInTimeOut, type Interceptor } from './interceptor.ts';
 
-/** How long is too long. */
+/** Options of `timeOut`. */
 export interface TimeOutOptions {
   readonly limit: Duration;
   /** Wait before the broker offers the job again; default the task's policy. */
@@ -23,8 +23,8 @@ export interface TimeOutOptions {
 const optionNames: NamesOf<TimeOutOptions> = { limit: true, backoff: true, timing: true };
 
 /**
- * Fails attempts that take longer than the limit, whatever their handler then returns. The wait for a key, a batch or a turn
- * in a pipeline does not count. The limit also applies to the task's schemas, stores and sinks.
+ * Fails attempts that take longer than the limit, whatever their handler then returns. The time that a job waits for its batch, or in a
+ * pipeline's queue, does not count. The limit also applies to the task's schemas, stores and sinks.
  *
  * @example
  * worker({ use: [timeOut({ limit: '20s' })] });
@@ -43,7 +43,7 @@ export function timeOut(options: TimeOutOptions): Interceptor {
         let waits: readonly Cancel[] = [];
         const clock = new AttemptClock(timing, limitMs - (scope?.callbacks?.takeSpentMs() ?? 0), ctx, () => {
           const message = `Expected the handler of '${job.type}' to end within ${limitMs} ms, but it did not`;
-          // An attempt ends once. After a lost lease, only the wait for its handler is left.
+          // If the lease was lost first, the timeout is no failure. It only limits the wait for the handler.
           const isLost = LeaseLost.is(outer.reason);
           const failure = isLost
             ? outcome.giveBack()
@@ -53,7 +53,7 @@ export function timeOut(options: TimeOutOptions): Interceptor {
             end(failure);
             if (!isLost) logAbandoned(ctx.log, job, 'timeout');
           };
-          // A test with runHandler may move its virtual clock only up to the limit. The clock of its scope goes on.
+          // Wait on both clocks: a test with runHandler may stop its virtual clock at the limit, while the scope's clock keeps running.
           waits = [...new Set([timing, scope?.timing ?? timing])].map((one) => one.after(STOP_MS_MAX, abandon));
           controller.abort(new TimedOut(message));
         });

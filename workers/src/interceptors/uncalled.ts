@@ -1,4 +1,4 @@
-/** Finds a function that makes a built-in interceptor where its result belongs. It would fail every job. */
+/** Catches the mistake `use: [retry]` for `use: [retry()]`. The factory would be called as an interceptor, and fail every job. */
 import { circuitBreaker } from './circuit-breaker.ts';
 import { crashBarrier } from './crash-barrier.ts';
 import { deadLetter } from './dead-letter.ts';

@@ -86,7 +86,9 @@ async function checkedResult(output: Schema, result: CompleteOutcome, ctx: JobCo
   }
 }
 
-/** Loads the stored values that a schema may read. Returns the same object if there are none. */
+/**
+ * Loads the variables that the codec has moved to an object store, if the schema may read them. Returns the same object if there are none.
+ */
 async function loadedFor(schema: Schema, variables: Variables, codec: JobCodec): Promise<Variables> {
   if (!dropsOtherVariables(schema)) return codec.load(variables);
   const read = Object.fromEntries(fieldsOf(schema).flatMap((name) => (name in variables ? [[name, variables[name]]] : [])));
@@ -94,7 +96,7 @@ async function loadedFor(schema: Schema, variables: Variables, codec: JobCodec):
   return loaded === read ? variables : { ...variables, ...loaded };
 }
 
-/** A stored value that the schema has left as it was is not stored again. */
+/** Puts back the object store's reference for each value that the schema left unchanged, so that the value is not uploaded again. */
 function withReferences(checked: unknown, loaded: Variables, given: Variables): unknown {
   const same = Object.entries(Object(checked) as Variables).filter(([name, value]) => value === loaded[name] && value !== given[name]);
   return same.length === 0 ? checked : { ...(checked as object), ...Object.fromEntries(same.map(([name]) => [name, given[name]])) };

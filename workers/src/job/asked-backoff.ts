@@ -1,4 +1,4 @@
-/** Reads the wait that a handler asks for. It often comes from the header of a response, so it can be anything. */
+/** Validates the backoff that a handler asks for. It often comes from an HTTP header such as Retry-After, so it can be anything. */
 import { inspect } from 'node:util';
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -6,7 +6,7 @@ import { type Duration, durationMs, PLAUSIBLE_MS_MAX } from '../time/duration.ts
 
 const IGNORED = "backoff ignored: the default applies. Pass milliseconds, or a text with a unit such as '5s'";
 
-/** In milliseconds. Undefined if there is none, or with a warning if it is no duration. */
+/** Returns the backoff in milliseconds, or undefined if there is none. An invalid or implausibly long one is logged and ignored. */
 export function askedBackoffMs(backoff: Duration | undefined, ctx: { readonly log: Logger }): number | undefined {
   if (backoff === undefined) return undefined;
   try {

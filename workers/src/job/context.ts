@@ -5,9 +5,9 @@ import type { Duration } from '../time/duration.ts';
 
 /** The handler's side of the lease. */
 export interface ContextLease {
-  /** When it ends as far as this worker knows, in milliseconds since 1970. */
+  /** When the lease ends as far as this worker knows, in milliseconds since 1970. */
   deadline(): number;
-  /** Sets it to end so much later than now. Rejects with a `GatewayError`. */
+  /** Sets the lease to end this long from now. Rejects with a `GatewayError`. */
   extend(lease: Duration): Promise<void>;
 }
 
@@ -18,14 +18,14 @@ export interface JobContext {
    * is up (a `TimedOut`). The handler may then return or throw: it neither completes nor fails its job by that.
    */
   readonly signal: AbortSignal;
-  /** How long the job is ours, and how to have it longer. */
+  /** Reads and extends the time for which the broker reserves the job for this worker. */
   readonly lease: ContextLease;
   /**
    * The worker's logger with the job's fields. What a task's handler logs from `info` on also goes to the broker, where `millrace show`
    * prints it, unless the worker has `sendLogs: false`.
    */
   readonly log: Logger;
-  /** How often this process has been handed the job, from 1. */
+  /** How many times this worker has received the job, from 1. */
   readonly attempt: number;
   /** Id of the cluster the job came from. */
   readonly cluster: string;
@@ -62,8 +62,8 @@ export interface Reports {
 /** What the handler of a task can stream to the readers of `client.runs.events`. */
 export interface Emits {
   /**
-   * Adds output to the run. It is sent in batches and in order, and is stored before the next step ends or the job does. The promise
-   * resolves once it is queued. It rejects for data above 64 KiB, and with a broker that keeps no output.
+   * Adds output to the run. It is sent in batches and in order, and is stored before the next step ends, or before the job ends. The
+   * promise resolves once it is queued. It rejects for data above 64 KiB, and with a broker that keeps no output.
    *
    * @example
    * await ctx.emit('token', { text: 'Hello' });

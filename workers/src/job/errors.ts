@@ -14,7 +14,7 @@ export interface BpmnErrorOptions extends ErrorOptions {
 
 const variableOptionNames: NamesOf<BpmnErrorOptions> = { variables: true, cause: true };
 const retryableOptionNames: NamesOf<RetryableOptions> = { ...variableOptionNames, backoff: true, retries: true };
-/** Ends the message about an unknown option. Most of these are variables at the wrong place. */
+/** Appended to the error about an unknown option, which is usually a process variable that was put in the wrong place. */
 const variablesRemedy = '. Variables of the process go into `variables`: { variables: { ... } }';
 
 /**
@@ -107,8 +107,8 @@ export class NonRetryable extends Error {
 export class LeaseLost extends Error {
   override readonly name = 'LeaseLost';
   /**
-   * `gone`: the job is no more; `ended`: its lease ran out; `replaced`: it came again; `closing`:
-   * the worker stops.
+   * `gone`: the job was canceled, or another worker has it. `ended`: its lease expired. `replaced`: the broker delivered it again.
+   * `closing`: the worker's drain deadline has passed.
    */
   readonly why: 'gone' | 'ended' | 'replaced' | 'closing';
 
@@ -182,13 +182,13 @@ export function messageOf(error: unknown): string {
 /** Errors in the chain of causes that a failure names, at most. */
 const CAUSES_MAX = 5;
 
-/** What a failed job says: the text of what was thrown, and of its causes as far as they say more. */
+/** The message of a failed job: that of the thrown value, followed by those of its causes where they add something. */
 export function failureOf(thrown: unknown): string {
   let text = messageOf(thrown);
   let cause = causeOf(thrown);
   for (let count = 0; count < CAUSES_MAX && cause !== undefined && cause !== null; count += 1) {
     const more = messageOf(cause);
-    // Libraries often put the text of the cause behind a word of their own.
+    // Libraries often repeat the cause's message after a prefix of their own.
     if (!text.includes(more.slice(more.indexOf(': ') + 1).trim())) text = `${text.replace(/\.$/, '')}. Cause: ${more}`;
     cause = causeOf(cause);
   }
@@ -199,7 +199,7 @@ function causeOf(thrown: unknown): unknown {
   return typeof thrown === 'object' && thrown !== null && 'cause' in thrown ? thrown.cause : undefined;
 }
 
-/** The text with the code of the error, if that has one which the text does not name. */
+/** Appends the error's `code` to the message, unless the message already contains it. */
 function withCode(text: string, error: object): string {
   const code = 'code' in error && (typeof error.code === 'string' || typeof error.code === 'number') ? `${error.code}` : '';
   return code === '' || text.includes(code) ? text : `${text} (code ${code})`;
@@ -219,7 +219,7 @@ function textOf(value: unknown): string {
   try {
     return (typeof value === 'object' && value !== null ? stringifyJson(value) : undefined) ?? (value === '' ? "''" : String(value));
   } catch {
-    // It refers to itself, or has no text.
+    // The value is circular, or cannot be converted to a string.
     return `a value of type ${typeof value}`;
   }
 }
@@ -228,7 +228,7 @@ function isNamed(thrown: unknown, name: string): thrown is Error {
   return isError(thrown) && thrown.name === name;
 }
 
-/** What a job fails with when its codec has thrown. Only a store that is unavailable is worth a retry. */
+/** Converts an error of the codec (which encrypts and offloads variables) into a job failure. Permanent errors are not retried. */
 export function codecFailure(codec: JobCodec, error: unknown): Error {
   const isFinal = codec.isFinal(error) || (Object(error) as { readonly code?: unknown }).code === 'INVALID_ARGUMENT';
   return isFinal ? new NonRetryable(messageOf(error), { cause: error }) : new Error(messageOf(error), { cause: error });

@@ -1,4 +1,4 @@
-/** What a handler is, and how its result becomes one promise. */
+/** The type of a job handler, and the function that reduces its result (a value, a promise or an Observable) to a value or a promise. */
 import { isObservable, type Observable, Subscription } from 'rxjs';
 import type { JobContext } from './context.ts';
 import { isError, messageOf, readable } from './errors.ts';
@@ -34,12 +34,12 @@ export type Eventual<T> = T | AnyObservable<T> | Promise<T | AnyObservable<T>>;
 export type Resolved<T> = LastValue<Awaited<T>>;
 type LastValue<T> = T extends AnyObservable<infer Value> ? Value : T;
 
-/** `Then`, once the compiler knows whether `T` is an Observable. Nothing fits it while `T` is a type parameter. */
+/** Resolves to `Then` once the compiler knows whether `T` is an Observable. While `T` is a type parameter, nothing is assignable to it. */
 export type IfKnown<T, Then> = Awaited<T> extends AnyObservable<infer _Value> ? Then : Then;
 
 /**
- * What code of the user has returned, with the promise of its last value in place of an Observable. Only an Observable makes it
- * read the signal, because that counts as obeying it.
+ * Returns what user code has returned, but replaces an Observable with a promise of its last value. `ctx.signal` is read only for an
+ * Observable: the worker tracks such reads, and drops the late result of a handler that may have reacted to the signal.
  */
 export function settle(result: unknown, ctx?: Pick<JobContext, 'signal'>): unknown {
   if (isSource(result)) return lastOf(result, ctx?.signal);

@@ -1,18 +1,21 @@
-/** What the worker does with the codec of a job, apart from the order of things in its interceptor. */
+/**
+ * Applies the payload codec (`@millrace/codec`) to job outcomes. The codec encrypts ("seals") chosen values and moves large ones to an
+ * object store. These helpers encode an outcome's variables, and keep decrypted values out of its error messages.
+ */
 import type { Client, JobCodec } from '@millrace/client';
 import { isError } from './errors.ts';
 import type { Outcome } from './outcome.ts';
 import { stackTraceOf } from './stack-trace.ts';
 
-/** By job, for handlers of batches and pipelines, which have no scope. */
+/** The codec of each job, for batch and pipeline handlers, which cannot reach it through the state of an attempt. */
 export const codecs = new WeakMap<object, JobCodec>();
 
-/** By gateway. A codec asks the client of a job with which cluster it marks its stores. */
+/** The client behind each gateway. The codec asks it for the cluster's identity, to record which cluster uses a store. */
 export const clients = new WeakMap<object, Client>();
 
 const REFERENCE = Symbol.for('millrace.codec.reference');
 
-/** Whether it stands for a stored value that was not loaded. Nearly each other use of it throws. */
+/** Whether a value is the placeholder of an offloaded value that was not loaded. Almost any other use of a placeholder throws. */
 export function isReference(value: unknown): boolean {
   return typeof value === 'object' && value !== null && (value as { readonly [REFERENCE]?: unknown })[REFERENCE] !== undefined;
 }
@@ -26,7 +29,7 @@ export async function withVariables(end: Outcome, convert: (variables: object) =
   return { ...end, variables, result: { ...end.result, activateElements: await Promise.all(elements) } };
 }
 
-/** Takes the sealed values that a job has opened out of the texts of an outcome. */
+/** Removes the plaintext of the job's decrypted values from an outcome's message and stack trace. */
 export function redacted(end: Outcome, codec: JobCodec | undefined): Outcome {
   return codec ? withTexts(end, (text) => codec.redact(text)) : end;
 }

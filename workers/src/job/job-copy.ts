@@ -1,12 +1,17 @@
-/** Copies of a job that a handler may change without changing the next attempt. */
+/**
+ * Deep copies of a job, so that a handler's changes to its variables do not affect the next attempt.
+ *
+ * In a worker without a codec, an encrypted or offloaded value is "unopened": it is a getter that throws, and that carries the value's
+ * encoded form (its "envelope"). Copying must preserve such getters without calling them.
+ */
 import type { Job } from './job.ts';
 
-/** Marks a list or object with members that throw when they are read. The getter of each has its envelope under this name. */
+/** Marks an array or object that has unopened members. The getter of each such member holds its envelope under the same symbol. */
 export const UNOPENED: unique symbol = Symbol.for('millrace.unopened');
 
 /**
  * Copies lists and plain objects at any depth. Other objects, which only an interceptor or a test can have put there, are shared.
- * `passesOn`: unopened members become their envelopes.
+ * With `passesOn`, unopened members are replaced by their envelopes, so that the copy can be sent to the broker.
  */
 export function copyOf<T>(value: T, copies = new Map<object, object>(), passesOn = false): T {
   if (typeof value !== 'object' || value === null) return value;
@@ -16,7 +21,7 @@ export function copyOf<T>(value: T, copies = new Map<object, object>(), passesOn
   // The prototype of a plain object has none itself, in whatever realm.
   if (!Array.isArray(value) && prototype !== null && Object.getPrototypeOf(prototype) !== null) return value;
   if (Object.hasOwn(value, UNOPENED)) return copyOfUnopened(value, copies, passesOn) as T;
-  // Spreading keeps a member named `__proto__` a member.
+  // Spreading copies a member named `__proto__` as data, instead of setting the prototype.
   const copy = (Array.isArray(value) ? [...value] : { ...value }) as Record<string, unknown>;
   copies.set(value, copy);
   for (const name of Object.keys(copy)) copy[name] = copyOf(copy[name], copies, passesOn);
@@ -35,7 +40,7 @@ function copyOfUnopened(holder: object, copies: Map<object, object>, passesOn: b
   return copy;
 }
 
-/** `checkpoints` take the place of variables of their names. */
+/** Copies a job. Values in `checkpoints`, which an earlier attempt has saved, replace the variables with the same names. */
 export function copyOfJob(job: Job, checkpoints: object = {}): Job {
   const all = (): PropertyDescriptorMap => ({
     ...Object.getOwnPropertyDescriptors(job.variables),

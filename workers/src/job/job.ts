@@ -19,10 +19,7 @@ export interface Job<V = Variables> {
   readonly id?: string;
   /** Job type of its element. */
   readonly type: string;
-  /**
-   * Variables that were fetched, by the task's input schema if it has one. Integers beyond 2^53 are
-   * bigint.
-   */
+  /** The fetched variables, converted by the task's input schema if it has one. Integers beyond 2^53 are bigint. */
   readonly variables: V;
   /** Headers of its element in the model. */
   readonly headers: Readonly<Record<string, string>>;
@@ -43,20 +40,17 @@ export interface Job<V = Variables> {
   readonly attempt?: number;
   /** Retries left, this attempt included. */
   readonly retries: number;
-  /**
-   * When the broker takes the job back as it was handed out, in milliseconds since 1970 by the
-   * broker's clock. `ctx.lease.deadline()` knows of renewals.
-   */
+  /** When the initial lease ends, in milliseconds since 1970 by the broker's clock. `ctx.lease.deadline()` also reflects renewals. */
   readonly deadline: number;
-  /** Whose it is; `<default>` without tenants. */
+  /** The tenant that owns the job; `<default>` if tenants are not used. */
   readonly tenantId: string;
   /** Name of the worker it was handed to. */
   readonly worker: string;
   /** Id of the cluster it came from. */
   readonly cluster: string;
-  /** What it was created for. */
+  /** Whether the job belongs to an element itself, or for example to one of its listeners. */
   readonly kind: RawJob['kind'];
-  /** undefined for jobs that are no listener's. */
+  /** The event that an execution or task listener reacts to; undefined for other jobs. */
   readonly listenerEvent: RawJob['listenerEvent'];
   /** Present for task listeners' jobs. */
   readonly userTask: RawJob['userTask'];
@@ -66,7 +60,7 @@ export interface Job<V = Variables> {
   readonly run?: RawJob['run'];
 }
 
-/** Why there is no value. */
+/** The reason why a job could not be read. */
 export interface Problem {
   readonly problem: string;
 }
@@ -76,18 +70,18 @@ export function isProblem(value: object): value is Problem {
   return 'problem' in value;
 }
 
-/** Whether the broker chooses the wait after a failure of the job. */
+/** Whether the job was created with a backoff range, from which the broker computes the wait after each failure. */
 export function hasStoredBackoff({ headersJson }: RawJob): boolean {
   return headersJson.includes('"millrace:backoff":');
 }
 
-/** The first and the longest of those waits, in milliseconds. */
+/** The first and the longest wait of that range, in milliseconds. */
 export function storedBackoffOf({ headersJson }: RawJob): { readonly from: number; readonly to: number } | undefined {
   const [, from, to] = /"millrace:backoff":"(\d+)-(\d+)"/.exec(headersJson) ?? [];
   return from === undefined ? undefined : { from: Number(from), to: Math.max(Number(from), Number(to)) };
 }
 
-/** Longer variables are parsed when they are first read. For shorter ones, an accessor saves next to nothing. UTF-16 units. */
+/** Variables with longer JSON (in UTF-16 units) are parsed on first access. For shorter ones, a getter saves next to nothing. */
 const EAGER_LENGTH_MAX = 1_024;
 
 /**
@@ -128,7 +122,7 @@ export function readJob(raw: RawJob, cluster: string, hasCodec: boolean): Job | 
   return variables === undefined ? withLazyVariables(job, text, hasCodec) : Object.assign(job, { variables: variables.object });
 }
 
-/** For two deliveries with one key. A broker whose data was wiped gives the same keys to other jobs. */
+/** Whether two deliveries with the same key are the same job, by their ids. A broker whose data was wiped reuses keys for other jobs. */
 export function isSameJob(one: Pick<RawJob, 'headersJson'>, other: Pick<RawJob, 'headersJson'>): boolean {
   const [id, otherId] = [one, other].map(({ headersJson }) => {
     const all = readObject('headers', headersJson);
@@ -144,7 +138,7 @@ interface LazyJob {
   readonly [SOURCE]: { text: string | undefined; variables: Variables; readonly hasCodec: boolean };
 }
 
-/** An own, enumerable member, so that copies of the job have the variables. All jobs share the functions, and so their shape. */
+/** An own, enumerable property, so that copies of the job get the variables. All jobs share these functions, and so one V8 shape. */
 const lazyVariables: PropertyDescriptor = {
   enumerable: true,
   configurable: true,

@@ -1,4 +1,7 @@
-/** How a job ends, as a value. `report.ts` sends it to the broker. */
+/**
+ * The outcome of a job: a value that says whether to complete it, fail it, raise a BPMN error, return it to the broker, or leave it to
+ * another program. This file also converts what a handler returns or throws into an outcome. `execution/report.ts` sends it.
+ */
 import type { JobResult } from '@millrace/client';
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { Duration } from '../time/duration.ts';
@@ -47,14 +50,14 @@ export interface GiveBackOutcome extends Marked {
   readonly kind: 'giveBack';
   /** Wait before the broker offers the job again; default none. */
   readonly backoff?: Duration;
-  /** The handler waits for a sleep, a message or a call. The broker has the job already, whatever an interceptor returns. */
+  /** The handler waits for a sleep, a message or a call. The broker has already taken the job back, so no interceptor can change that. */
   readonly parked?: true;
 }
 
 /** The job will be completed elsewhere. */
 export interface LaterOutcome extends Marked {
   readonly kind: 'later';
-  /** `release`: the slot is free at once; `lease`: it stays taken until the lease ends. */
+  /** When the job's slot in the worker (its credit) is freed. `release`: at once. `lease`: when the lease ends. */
   readonly credit: 'release' | 'lease';
 }
 
@@ -64,7 +67,7 @@ export interface LaterOutcome extends Marked {
  * These always hold:
  * - Each job that a worker holds gets exactly one outcome, whatever its handler and its
  * interceptors do.
- * - The job keeps its credit until the broker has confirmed the outcome, or its lease has ended.
+ * - The job keeps its slot in the worker until the broker has confirmed the outcome, or its lease has ended.
  * - A handler that returns variables, returns nothing or throws needs no outcome of its own.
  */
 export type Outcome<O = unknown> = CompleteOutcome<O> | FailOutcome | ErrorOutcome | GiveBackOutcome | LaterOutcome;
@@ -75,7 +78,7 @@ export interface FailOptions {
   readonly retries?: number;
   /** Wait before the broker offers the job again; default the task's policy. */
   readonly backoff?: Duration;
-  /** Set local to the job's element. */
+  /** Variables to set in the local scope of the job's element. */
   readonly variables?: object;
   /** What was thrown, for interceptors. */
   readonly cause?: unknown;
@@ -128,19 +131,19 @@ export const outcome = {
   later: (credit: LaterOutcome['credit'] = 'release'): LaterOutcome => ({ [outcomeMark]: true, kind: 'later', credit }),
 } as const;
 
-/** JavaScript lets an error or a number through, which the wire cannot take. */
+/** Plain JavaScript callers may pass an error or a number, but the protocol needs a string. */
 function asText(given: unknown): string {
   return typeof given === 'string' || typeof given === 'number' ? `${given}` : messageOf(readable(given));
 }
 
 const successMark: unique symbol = Symbol.for('millrace.afterSuccess');
 
-/** Fails a job for good whose handler has succeeded with a result of the wrong form. Another attempt would repeat finished work. */
+/** A failure without retries, for a handler that succeeded but returned an unusable result. A retry would repeat finished work. */
 export function refusedResult(message: string, cause?: unknown): FailOutcome {
   return Object.assign(outcome.fail(message, { retries: 0, cause }), { [successMark]: true });
 }
 
-/** For a good result that a store has not taken. It is an incident, because only a person can tell whether to repeat the work. */
+/** The failure for a valid result that could not be stored. It raises an incident: only a person can decide whether to repeat the work. */
 export function unstoredResult(error: unknown, remedy = 'Retrying the job runs the handler again'): FailOutcome {
   const problem = failureOf(readable(error)).replace(/\.$/, '');
   return asDeparture(
@@ -148,19 +151,22 @@ export function unstoredResult(error: unknown, remedy = 'Retrying the job runs t
   );
 }
 
-/** Whether it is one of the two failures above. */
+/** Whether the outcome came from {@link refusedResult} or {@link unstoredResult}, so the handler itself has succeeded. */
 export function followsSuccess(end: Outcome): boolean {
   return successMark in end;
 }
 
-/** How a run of a handler ends whose job is parked. */
+/** The outcome of a handler that waits for a sleep, a message or a call, and whose job the broker has therefore taken back ("parked"). */
 export function parkedOutcome(): GiveBackOutcome {
   return { ...outcome.giveBack(), parked: true };
 }
 
 const departureMark: unique symbol = Symbol.for('millrace.departure');
 
-/** Marks the failure of a handler that does not fit its journal. Its run waits for other code, whatever its `onExhausted` says. */
+/**
+ * Marks a failure as a "departure", typically of a handler whose code no longer matches the steps recorded in the job's journal. When no
+ * retries are left, a departure always raises an incident, even with `onExhausted: 'fail'`, so the run can continue after a fix.
+ */
 export function asDeparture<O extends Outcome>(failure: O): O {
   return Object.assign(failure, { [departureMark]: true });
 }
@@ -174,7 +180,7 @@ export function isOutcome(value: unknown): value is Outcome {
   return typeof value === 'object' && value !== null && outcomeMark in value;
 }
 
-/** A copy whose mark and absent members a comparison with a plain object does not see. */
+/** A copy without the enumerable mark and undefined members, so that a test can compare it with a plain object. */
 export function comparable(made: Outcome): Outcome {
   const given = Object.fromEntries(Object.entries(made).filter(([, value]) => value !== undefined));
   return Object.defineProperty(given, outcomeMark, { value: true }) as unknown as Outcome;
@@ -182,7 +188,7 @@ export function comparable(made: Outcome): Outcome {
 
 const singleMark: unique symbol = Symbol.for('millrace.singleValue');
 
-/** Whether its variable `value` stands for a result that was no object. */
+/** Whether the handler returned something other than an object, which was wrapped as the variable `value`. */
 export function isSingleValue(end: Outcome): boolean {
   return singleMark in end;
 }
@@ -205,7 +211,7 @@ function outcomeOfReadable(value: unknown, job: Pick<Job, 'processId' | 'element
   const isCoded = isReference(value) || (ArrayBuffer.isView(value) && codecs.has(job));
   if (!isCoded && isOutcome(value)) return value;
   if (value === undefined || value === null) return outcome.complete();
-  // In JSON, a date is a text.
+  // A date counts as a single value, because JSON writes it as a string.
   if (typeof value !== 'object' || Array.isArray(value) || isCoded || (value instanceof Date && isRun(job))) {
     // The result of an enqueued job is not merged with variables, so any name will do.
     if (isRun(job) && typeof value !== 'function') return Object.assign(outcome.complete({ value }), { [singleMark]: true });

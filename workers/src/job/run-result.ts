@@ -1,12 +1,15 @@
-/** The result of a run records that it was nothing or one value: see docs/reference/jobs.md. */
+/**
+ * Preserves non-object results of enqueued jobs ("runs"). The broker stores a result as a JSON object, so a handler that returned nothing
+ * or a single value gets the marker member `millrace:kind`, by which the caller restores the original.
+ */
 import type { RawJob } from '../connection/gateway.ts';
 import { isRun, isSingleValue, type Outcome } from './outcome.ts';
 
 const KIND = 'millrace:kind';
 
 /**
- * Adds the record as the outcome leaves, so that interceptors and output schemas do not see it. A run of format 0 gets none,
- * because its caller expects a plain object.
+ * Adds the marker just before the outcome is sent, so that interceptors and output schemas do not see it. A run in format 0, which an
+ * earlier SDK release has enqueued, gets no marker, because its caller expects a plain object.
  */
 export function recorded(end: Outcome, job: Pick<RawJob, 'processId' | 'elementId' | 'runEdition'>): Outcome {
   if (job.runEdition === 0 || end.kind !== 'complete' || !isRun(job)) return end;
@@ -14,7 +17,7 @@ export function recorded(end: Outcome, job: Pick<RawJob, 'processId' | 'elementI
   return isSingleValue(end) ? { ...end, variables: { [KIND]: 'value', ...end.variables } } : end;
 }
 
-/** What a caller gets: what the handler has returned. */
+/** Restores what the handler has returned from the stored result. */
 export function resultOfCall(stored: unknown): unknown {
   const members = (stored ?? {}) as Readonly<Record<string, unknown>>;
   return members[KIND] === 'nothing' || members[KIND] === 'value' ? members['value'] : members;

@@ -12,7 +12,7 @@ export function stackTraceOf(thrown: unknown, redact = (stack: string): string =
   return stacks.length === 0 ? undefined : shortened(stacks.map((stack = '') => withShortMessage(redact(stack))).join('\nCaused by: '));
 }
 
-/** Characters of a stack before its first frame. The failure has the whole message, and the frames must not be cut off. */
+/** The most characters kept before a stack's first frame. The failure already has the full message, and the frames must fit the limit. */
 const HEAD_LENGTH_MAX = 500;
 
 function withShortMessage(stack: string): string {

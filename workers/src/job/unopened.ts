@@ -1,6 +1,7 @@
 /**
- * Keeps a handler without a codec from taking an envelope (docs/reference/codec-format.md) for a value. The member that has one
- * throws when it is read: no object in its place could fail in a condition or a comparison.
+ * Protects a worker that has no codec from encoded variables. A codec replaces an encrypted, offloaded or binary value with an "envelope"
+ * object (docs/reference/codec-format.md), which a handler could mistake for the real value. So each member that holds an envelope becomes
+ * a getter that throws. A placeholder object would not do, because it could not throw in a condition or a comparison.
  */
 import { NonRetryable } from './errors.ts';
 import { copyOf, UNOPENED } from './job-copy.ts';
@@ -55,12 +56,12 @@ function hide(holder: object, key: string, envelope: object, refuse: () => never
   });
 }
 
-/** Puts the envelopes back into lists and objects that a handler passes on. */
+/** Restores the envelopes in arrays and objects that a handler passes on unread, so that they can be serialized. */
 export function passedOn<T>(value: T): T {
   try {
     return hasHidden ? copyOf(value, new Map(), true) : value;
   } catch {
-    // Writing it fails, too, and says why.
+    // Serializing the value will fail too, with an error that says why.
     return value;
   }
 }

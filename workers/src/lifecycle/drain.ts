@@ -35,7 +35,7 @@ export interface DrainContext {
   readonly runner: Pick<Runner, 'held' | 'givingBack' | 'runningHooks'>;
   /** Jobs whose outcome the broker has not confirmed since the drain began. */
   readonly unconfirmed: DrainReport['left'];
-  /** Ends all demand and gives back what was not begun; resolves when the sources have ended. */
+  /** Stops requesting jobs, and returns those not yet begun to the broker. Resolves when all polls and streams have ended. */
   stopDemand(): Promise<unknown>;
   /** Whether a broker has yet to confirm that it sends no more jobs. */
   expectsJobs(): boolean;
@@ -53,7 +53,7 @@ const OVERTIME_MS_MAX = 1_400;
 const ABORTED_COMMANDS_MS_MAX = 100;
 /** Longest the connections may take to close, in milliseconds. */
 const CLOSE_MS_MAX = 500;
-/** Longest wait for the sources to end before the jobs in hand are counted, in milliseconds. */
+/** Longest wait for polls and streams to end before the drain starts waiting for the held jobs, in milliseconds. */
 const SOURCES_MS_MAX = 500;
 /** How often it is checked whether the last job is settled, in milliseconds. */
 const CHECK_MS = 20;
@@ -76,7 +76,7 @@ export async function drain(context: DrainContext, deadlineMs: number): Promise<
   };
   const leftMs = () => Math.max(0, beganAtMs + deadlineMs - timing.now());
   const sources = context.stopDemand();
-  // Jobs that still arrive from the sources are given back like all jobs in hand.
+  // Jobs that still arrive meanwhile are returned to the broker without being begun.
   await within(timing, Math.min(leftMs(), SOURCES_MS_MAX), sources);
   await settled(leftMs());
   const late = held.values();

@@ -1,7 +1,7 @@
 /** `bun --hot` loads all modules again in the same process, and ends nothing. The workers of the old code would go on taking jobs. */
 
 interface Loaded {
-  /** The load of this module that has started the worker. */
+  /** Identifies the module instance that started the worker. Each reload has a new symbol. */
   readonly load: symbol;
   readonly types: readonly string[];
   readonly drain: () => unknown;

@@ -1,4 +1,7 @@
-/** A worker at work. It connects credits, sources, runner and drain. */
+/**
+ * A running worker, which wires its parts together. Sources fetch jobs from each cluster by poll or stream. The credit pool limits them to
+ * `max` jobs, one credit each. The runner executes the jobs and reports their outcomes, and the drain shuts everything down.
+ */
 
 import { setMaxListeners } from 'node:events';
 import { checkNamesOfCall, type NamesOf } from '@millrace/client/internal';
@@ -35,8 +38,8 @@ import { announceStart } from './worker-started.ts';
 export interface RunningWorker extends AsyncDisposable {
   /**
    * Requests no more jobs of this type, or of all types, and begins no handler. Jobs that still
-   * arrive, or that wait for their batch to fill, are given back with their retries untouched. Jobs
-   * in hand go on. Throws a RangeError for a type that the worker does not work on.
+   * arrive, or that wait for their batch to fill, are given back with their retries untouched. Running handlers continue. Throws a
+   * RangeError for a type that the worker does not work on.
    */
   pause(type?: string): void;
   /** Requests jobs again. Throws like `pause`. */
@@ -141,7 +144,7 @@ class JobWorker implements RunningWorker {
     this.#cancelLeakDetection = detectsLeaks ? this.#detectLeaks() : () => {};
     this.status$ = this.#status.changes$;
     this.metrics$ = sample(this.metrics, METRICS_MS, this.#timing, this.#stop.signal);
-    // A worker on the clock of a test would never finish a drain that a signal begins.
+    // Register for shutdown on a signal, except with a test's clock, on which that drain would never finish.
     if (this.#timing === realTiming) openWorkers().add(this);
     this.#draining.signal.addEventListener('abort', declaration.started(this.#log, this.#timing));
     replaceReloadedWorkers([...this.#metrics.keys()], this.drain, this.#stop.signal);
@@ -232,7 +235,7 @@ class JobWorker implements RunningWorker {
     });
   }
 
-  /** Subscribers of `jobs$` see a job before its schema, so sources that fetch only the schema's fields begin anew. */
+  /** Subscribers of `jobs$` see a job before its input schema does. So this restarts the sources that fetch only the schema's fields. */
   #fetchAllVariables(): void {
     if (this.#hasJobSubscribers) return;
     this.#hasJobSubscribers = true;

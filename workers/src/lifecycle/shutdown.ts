@@ -9,10 +9,10 @@ interface Worker {
 /** A call of `drainOnSignal` that has got its signal. */
 interface Call {
   readonly workers: readonly Worker[];
-  /** In milliseconds. */
+  /** The deadline is in milliseconds. */
   readonly drainOptions: { readonly deadline?: number };
   readonly onDrained: ((reports: readonly DrainReport[]) => unknown) | undefined;
-  /** Called after the drain. Returns the listeners that end the process in place of the exit. */
+  /** Called after the drain. Returns the signal listeners that `passOn` has held back. If there are any, they replace `process.exit`. */
   release(): readonly (() => void)[];
 }
 
@@ -22,7 +22,7 @@ interface JoinedCall extends Call {
 
 interface Registry {
   readonly workers: Set<Worker>;
-  /** The calls of the signal that is being emitted. */
+  /** The calls that have joined the shutdown for the current signal. */
   readonly calls: JoinedCall[];
 }
 
@@ -42,7 +42,7 @@ export function openWorkers(): Set<Worker> {
 export function joinShutdown(call: Call): void {
   const { calls } = registry();
   const drained = Promise.all(call.workers.map((worker) => worker.drain(call.drainOptions)));
-  // Node calls all listeners of a signal in one turn.
+  // Node calls all listeners of a signal synchronously, so every call has joined before this microtask runs.
   if (calls.push({ ...call, drained }) === 1) void Promise.resolve().then(() => shutDown(calls.splice(0)));
 }
 

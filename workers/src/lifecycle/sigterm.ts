@@ -1,7 +1,4 @@
-/**
- * Drains a worker when the process gets a signal to end, so that a deployment costs no job its
- * lease. No other file listens to the process.
- */
+/** Drains workers when the process gets SIGTERM or SIGINT, so that a deployment leaves no job waiting for its lease to expire. */
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { Unsubscribable } from 'rxjs';
 import { type Duration, durationMs } from '../time/duration.ts';
@@ -9,7 +6,7 @@ import type { DrainReport } from './drain.ts';
 import type { RunningWorker } from './running-worker.ts';
 import { joinShutdown } from './shutdown.ts';
 
-/** How to end. */
+/** Options of `drainOnSignal`. */
 export interface DrainOnSignalOptions {
   /**
    * Signals that begin the drain; default SIGTERM and SIGINT. A second one is left to the process:
@@ -21,8 +18,8 @@ export interface DrainOnSignalOptions {
   /** What happens after the drain; default the process exits with 0, or 1 when jobs were left. */
   readonly onDrained?: (reports: readonly DrainReport[]) => void;
   /**
-   * For a server that ends the process itself, such as that of Next.js: the listeners that the signals have by now get theirs after
-   * the drain, in place of the exit. Default: false.
+   * For a server that exits the process itself, such as Next.js. Signal listeners that are already registered are held back until the drain
+   * has ended, and are then called instead of `process.exit`. Default: false.
    */
   readonly passOn?: boolean;
 }
@@ -40,7 +37,8 @@ export type Drainable = RunningWorker | Unsubscribable;
 /**
  * On the first SIGTERM or SIGINT, drains every worker and RxJS pipeline of the process, then ends the process. Several calls wait
  * for each other. If all of them have `onDrained`, the process may go on, and so do the workers that none of them names.
- * Subscriptions that are named are unsubscribed after the drain. Returns how to stop listening. Throws a TypeError for what is neither.
+ * Subscriptions that are named are unsubscribed after the drain. Returns a function that stops listening. Throws a TypeError for an
+ * argument that is neither a worker nor a subscription.
  *
  * @example
  * drainOnSignal(running, { deadline: '20s' });

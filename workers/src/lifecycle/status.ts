@@ -12,10 +12,7 @@ export type WorkerState = 'running' | 'draining' | 'closed';
 /** How the jobs of one type come from one cluster. */
 export interface SourceStatus {
   readonly type: string;
-  /**
-   * How they come; `none` while it is not decided, while paused, or when the broker does not offer
-   * what was asked for.
-   */
+  /** How jobs are fetched. `none` while that is undecided, while paused, or when the broker does not offer the chosen source. */
   readonly mode: SourceMode | 'none';
   /** `opening`, `open`, `lost`, `refused`, `paused` or `unsupported`. */
   readonly state: string;
@@ -35,13 +32,13 @@ export interface ClusterStatus {
 export interface WorkerStatus {
   readonly state: WorkerState;
   readonly clusters: readonly ClusterStatus[];
-  /** Credits at most, held and asked for. */
+  /** The worker's capacity in credits (job slots). `held` of them are taken by jobs, and `requested` are reserved for jobs to come. */
   readonly max: number;
   readonly held: number;
   readonly requested: number;
 }
 
-/** The state of a worker, kept. */
+/** Holds the current status of a worker, and emits its changes. */
 export interface StatusKeeper {
   now(): WorkerStatus;
   readonly changes$: Observable<WorkerStatus>;
@@ -75,8 +72,8 @@ export function createStatus(
       sources: [...(sources.get(id) ?? [])],
     })),
   });
-  // A status has an entry for each job type. So it is made only for those who subscribe: with
-  // thousands of types, each of which reports its changes, the start would take minutes.
+  // A status has an entry for each job type, so it is built only for subscribers. With thousands of types, each of which reports its
+  // changes, building it eagerly would make the start take minutes.
   const changes = new Subject<void>();
   const changed = () => {
     changes.next();

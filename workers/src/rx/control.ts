@@ -1,4 +1,7 @@
-/** The workers of one source of jobs, and how a program pauses them and asks for their health. */
+/**
+ * Manages the workers behind one Observable of jobs (a "source"), one for each subscription, and lets a program pause them and check their
+ * health.
+ */
 import type { Observable, Subscriber } from 'rxjs';
 import { expectRun, noteRun } from '../declaration.ts';
 import { messageOf } from '../job/errors.ts';
@@ -32,13 +35,13 @@ export function controlOf(source: Observable<unknown>): PipelineControl {
   throw new TypeError('Expected controlOf to get a source of jobs: pass what fromStream, fromPoll or mergeClusters returns, before pipe()');
 }
 
-/** Wait before a further subscription hears that the worker cannot start, in milliseconds. */
+/** Delay before a repeated subscription gets the error that the worker cannot start, in milliseconds. */
 const REFUSAL_DELAY_MS = 1_000;
 
 export class SourceWorkers {
   readonly #plan: PipelinePlan;
   readonly #log: Logger;
-  /** Those that do not drain. */
+  /** The workers that have not begun to drain. */
   readonly #workers = new Set<PipelineWorker>();
   #isPaused = false;
   /** Why the last subscription got no worker. */
@@ -61,7 +64,7 @@ export class SourceWorkers {
     expectRun(`source '${plan.type}'`, 'Call subscribe() at the end of the pipeline', this.#log);
   }
 
-  /** A subscriber takes over the worker that another has left, so that `retry` stays within one `max`. */
+  /** Reuses a worker whose subscriber has left, if there is one. So RxJS's `retry` does not add a second worker with its own `max`. */
   subscribe(subscriber: Subscriber<object>): void {
     noteRun();
     const left = [...this.#workers].find(({ isSubscribed }) => !isSubscribed);
@@ -77,7 +80,7 @@ export class SourceWorkers {
     worker.setPaused(this.#isPaused);
   }
 
-  /** `retry()` would hide the error, and subscribe again until the stack overflows. */
+  /** Fails a subscription. From the second time on, the error is logged and delayed, or `retry()` would loop until the stack overflows. */
   #refuse(subscriber: Subscriber<object>, error: unknown): void {
     const { timing = realTiming } = this.#plan.worker;
     const earlier = this.#refusal;

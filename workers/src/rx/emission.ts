@@ -1,4 +1,10 @@
-/** One attempt of a job in a pipeline. It never stays unsettled in silence. */
+/**
+ * One attempt of a job that was emitted into an RxJS pipeline. It makes sure that the job ends even if the pipeline never calls `settle`.
+ *
+ * The job's `Trail` says where it is. The job is "held" while an operator such as `concatMap` works on it or queues it. It "rests" in an
+ * operator that has not passed it on, such as a filter or a buffer. A job that is not held for one lease counts as dropped: it is logged,
+ * and usually returned to the broker. A resting job may lend its credit (its slot in the worker), so that more jobs can arrive.
+ */
 import { exponentialBackoffMs } from '@millrace/client/internal';
 import type { Subscriber } from 'rxjs';
 import { clockOf } from '../execution/attempt-clock.ts';
@@ -16,12 +22,12 @@ import type { OpenJobs } from './open-jobs.ts';
 import { emit } from './stage.ts';
 import { type Failure, Trail, type Traveller } from './trail.ts';
 
-/** Time that own code has to settle a job that is not held after its signal, in milliseconds. The worker waits 800. */
+/** After the signal of a job that is not held has aborted, how long user code has to settle it, in milliseconds. The worker waits 800. */
 const CLOSING_MS_MAX = 400;
-/** Longest that a job stays away which was dropped again and again, in milliseconds. */
+/** The longest backoff for a job that is dropped repeatedly, in milliseconds. */
 const BACKOFF_MS_MAX = 600_000;
 
-/** Jobs that a source may hold beyond its `max`, because they rest in operators. */
+/** The most jobs that may lend their credits at once, and so the most that a pipeline can have beyond its `max`. */
 const LENDERS_MAX = 1_000;
 
 const DROPPED =
@@ -32,7 +38,7 @@ const CAUGHT = 'An operator caught the error of the job, and nothing called sett
 const INTERRUPTED = 'Errors that belong to no job keep interrupting this one. Throw the error of a job in the operator that works on it';
 
 export interface EmissionOwner {
-  /** No operator has the job any more, through no fault of its own. */
+  /** The job was thrown away when its operators were unsubscribed, as after another job's error. */
   discarded(emission: Emission): void;
   failed(failure: Failure): void;
   /** The job is about to be given back, because nobody has held it for a lease. */
@@ -50,7 +56,7 @@ interface EmissionContext {
   readonly leaseMs: number;
   readonly jobs: OpenJobs;
   readonly owner: EmissionOwner;
-  /** Those whose credit another job may use. */
+  /** The emissions that have lent their credit. */
   readonly lenders: Set<Emission>;
 }
 
@@ -84,7 +90,7 @@ export class Emission implements Watch, Traveller {
     this.ended = ofJob;
     this.emitted = noticingReads({ job, ctx, settle: Object.assign(settle, { [watchKey]: this }) }, () => this.begin());
     this.#signal.addEventListener('abort', this.#onAbort, { once: true });
-    // The worker may go on without an outcome.
+    // The worker may end the attempt without waiting for `settle`, as when it abandons the job.
     void ofAttempt.then(() => this.#forget());
   }
 
@@ -130,7 +136,7 @@ export class Emission implements Watch, Traveller {
     return this.#context.lenders.has(this);
   }
 
-  /** Lets another job use its credit until it moves. */
+  /** Lets another job use this job's credit until this job leaves its operator. */
   lend(): void {
     const { lenders } = this.#context;
     if (this.#isOver || lenders.size >= LENDERS_MAX) return;
@@ -168,7 +174,7 @@ export class Emission implements Watch, Traveller {
     this.#drop(Math.min(this.#context.leaseMs, BACKOFF_MS_MAX), INTERRUPTED);
   }
 
-  /** The first call counts. */
+  /** Passes the outcome to the worker. Only the first call counts. */
   end(end: Outcome): void {
     this.#forget();
     this.#resolve(end);
@@ -195,7 +201,7 @@ export class Emission implements Watch, Traveller {
     owner.dropped(this);
     if (this.#isOver) return;
     const { innerError, restsIn } = this.trail;
-    // Given back, a bad job would never run out of attempts. Nor would one that a filter rejects each time.
+    // Use an attempt in these two cases. If it were only given back, a bad job, or one that is always filtered out, would loop forever.
     if (innerError) return this.#endUnsettled(outcomeOfError(innerError.error), CAUGHT);
     if (restsIn === 'filter' && attempt > 1) return this.#endUnsettled(outcome.fail(DROPPED), DROPPED);
     if (restsIn === 'buffer') return this.#keepBuffered();
@@ -203,7 +209,7 @@ export class Emission implements Watch, Traveller {
     this.#drop(attempt > 1 ? exponentialBackoffMs({ firstMs: leaseMs, maxMs: BACKOFF_MS_MAX }, attempt - 1) : 0);
   }
 
-  /** Given back, the job would arrive again, and be in the buffer twice. */
+  /** Keeps a job that waits in a buffer. If it were given back, it would arrive again and be in the buffer twice. */
   #keepBuffered(): void {
     if (!this.#isOverdue) this.#warn(BUFFERED);
     this.#isOverdue = true;
@@ -232,7 +238,7 @@ export class Emission implements Watch, Traveller {
 
   readonly #onAbort = (): void => {
     const giveBack = () => this.end(outcome.giveBack());
-    // Nobody works on a held job that waits, so there is no handler to wait for.
+    // Without a drop timer, the job is held. If it only waits in a queue, give it back now, because no code is working on it.
     if (!this.#cancelDrop) return this.#isWaiting ? giveBack() : undefined;
     this.#clearTimer();
     const why = LeaseLost.is(this.#signal.reason) ? this.#signal.reason.why : undefined;

@@ -1,6 +1,6 @@
 /**
- * Jobs as Observables, for those who compose by themselves. The credits stay in front of the
- * source: at most `max` jobs are requested, beside those that rest in a filter or buffer.
+ * Sources of jobs as RxJS Observables. The worker provides the back pressure: it requests at most `max` unsettled jobs, not counting those
+ * that sit in a filter or a buffer.
  */
 import type { Observable } from 'rxjs';
 import type { AnyInterceptor, HandlerContext } from '../interceptors/interceptor.ts';
@@ -29,8 +29,8 @@ export interface PipelineOptions<V, O, U extends readonly AnyInterceptor[]>
 }
 
 /**
- * Jobs by long polls. Each subscription asks for itself; unsubscribing stops asking, lets what is
- * in hand be settled, and closes. It completes when `drainOnSignal` gets its signal.
+ * Emits jobs fetched by long polls. Each subscription has its own worker. Unsubscribing stops the requests, lets the emitted jobs be
+ * settled, and closes the worker. The Observable completes when `drainOnSignal` gets its signal.
  */
 export function fromPoll<V = Variables, O = unknown, const U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>(
   cluster: ClusterOptions,
@@ -49,7 +49,7 @@ export function fromStream<V = Variables, O = unknown, const U extends readonly 
   return from([cluster], type, 'auto', options);
 }
 
-/** Jobs of several clusters with one demand, shared by their weights and roles. */
+/** Emits the jobs of several clusters, which share one `max` according to their weights and roles. */
 export function mergeClusters<V = Variables, O = unknown, const U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>(
   clusters: readonly ClusterOptions[],
   type: string,
@@ -76,12 +76,12 @@ function from<V, C extends object, O>(
     worker: { ...Object.fromEntries(given.filter(([name]) => name === 'max' || isWorkerOption(name))), clusters, source },
     task: Object.fromEntries(given.filter(([name]) => !isWorkerOption(name))),
   });
-  // `repeat` and `concat` subscribe when a source completes, but the process is about to end.
+  // Start no worker during a shutdown, when `repeat` and `concat` subscribe again because a source has completed.
   const jobs$ = new Followed<LeasedJob<V, C, O>>((subscriber) => (pipelines().draining > 0 ? undefined : workers.subscribe(subscriber)));
   return Object.assign(jobs$, { [controlKey]: workers.control });
 }
 
-/** The task gets all other names, and refuses those that it does not know. */
+/** Whether an option goes to the worker. All others go to the task, which rejects unknown names. */
 function isWorkerOption(name: string): boolean {
   return name in workerOptionNames && !(name in taskOptionNames || name in clusterOptionNames || name === 'clusters' || name === 'source');
 }

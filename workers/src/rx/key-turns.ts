@@ -1,4 +1,7 @@
-/** The queues of `groupByKey`. A job leaves its queue when it has ended, so they hold the jobs in hand and one abandoned handler each. */
+/**
+ * The per-key FIFO queues of the RxJS operator `groupByKey`, which runs jobs with the same key one at a time. A job keeps its place until
+ * it has ended and its handler has returned. So the queues hold only the worker's current jobs, and at most one overdue handler each.
+ */
 
 /** Calls `onReturn` when its handler has ended. */
 type Attempt = (onReturn: () => void) => void;

@@ -1,4 +1,4 @@
-/** A job on its way through operators. It holds its credit until somebody settles it. */
+/** The value that an RxJS pipeline emits for a job. The job occupies a slot of the worker until `settle` is called. */
 import { inspect } from 'node:util';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
@@ -18,17 +18,17 @@ export interface LeasedJob<V = Variables, C extends object = JobContext, O = unk
   readonly job: Job<V>;
   readonly ctx: C & JobContext;
   /**
-   * Ends this attempt so; the first call counts. Resolves with what became of the job, or with `failed` and 0 `attempts` when
-   * an interceptor such as `retry()` will emit the job again. Never rejects.
+   * Ends this attempt with the outcome; only the first call counts. Resolves with what became of the job, or with `failed` and 0 `attempts`
+   * when an interceptor such as `retry()` will emit the job again. Never rejects.
    */
   settle(outcome: Outcome<O>): Promise<SettledJob>;
 }
 
 /** How operators tell the source what becomes of an emitted job or batch. */
 export interface Watch {
-  /** Gives the job back if it is dropped for a lease. */
+  /** Starts the drop timer: if no operator works on the job or queues it for one lease, it is returned to the broker. */
   start(): void;
-  /** Promises that the job will be settled, however long that takes. */
+  /** Stops the drop timer. The caller promises to settle the job, however long that takes. */
   stop(): void;
   /** The job waits for its turn, so its time-out stands still. */
   wait(): void;
@@ -38,7 +38,7 @@ export interface Watch {
   readonly emitted: object;
   /** The end of the job, after all its attempts, which share this promise. Absent for a batch. */
   readonly ended?: Promise<SettledJob>;
-  /** Absent for a batch. */
+  /** Tracks which operators have the job. Absent for a batch. */
   readonly trail?: Trail;
 }
 

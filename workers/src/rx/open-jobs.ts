@@ -1,4 +1,7 @@
-/** The jobs that one pipeline has got, until they have ended. It tells those who settle an attempt what became of the job. */
+/**
+ * Tracks the unfinished jobs of one RxJS pipeline, and provides the promises that `settle` returns. A job is emitted once for each attempt,
+ * as with the `retry()` interceptor, so there is a promise for the attempt and one for the job.
+ */
 import { onRepetition } from '../execution/attempt.ts';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';

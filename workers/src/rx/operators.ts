@@ -1,6 +1,7 @@
 /**
- * Operators for leased jobs. Jobs that wait inside them hold their credits, so no buffer can grow
- * beyond `max`.
+ * RxJS operators for leased jobs. A job that waits inside them keeps its credit (its slot in the worker), so no buffer can grow beyond
+ * `max`. Each job has a `Watch`, which gives it back if the pipeline seems to have dropped it. These operators stop that watch while they
+ * are responsible for a job, and pause the job's timeout while it waits.
  */
 import { filter, type MonoTypeOperatorFunction, type OperatorFunction, tap } from 'rxjs';
 import { peekSignal } from '../execution/handler-context.ts';
@@ -50,8 +51,8 @@ async function work<V, C extends object, O>(
 }
 
 /**
- * Completes when the source has and every job under way is settled. Unsubscribing leaves jobs under
- * way alone: they are settled all the same.
+ * Builds an operator that calls `onJob` for each job, and emits how the job ended. It completes when the source has completed and all jobs
+ * are settled. After an unsubscription, running jobs are still settled.
  */
 function lifted<V, C extends object, O>(
   onJob: (job: LeasedJob<V, C, O>) => Promise<SettledJob>,
@@ -60,7 +61,7 @@ function lifted<V, C extends object, O>(
     new Followed((subscriber) => {
       let underWay = 0;
       let sourceEnded = false;
-      // All attempts of the retry interceptor end in one and the same value.
+      // All attempts of the `retry()` interceptor resolve with the same object, which must be emitted only once.
       const emitted = new WeakSet<SettledJob>();
       const check = () => {
         if (sourceEnded && underWay === 0) subscriber.complete();
@@ -92,7 +93,7 @@ function lifted<V, C extends object, O>(
 }
 
 /**
- * Works on each job as it comes; the demand bounds how many at once. Emits what became of each. A
+ * Works on each job as it comes; the source's `max` limits how many run at once. Emits what became of each. A
  * handler's error ends its job, never the stream.
  */
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
@@ -124,12 +125,12 @@ export function holdJobs<T extends { readonly settle: object }>(): MonoTypeOpera
   return tap<T>((value) => {
     const watch = watchOf(value);
     watch?.stop();
-    // A copy would not tell when its wait is over.
+    // Pause the timeout only for the original value. It resumes when a member is read, and a copy would not report such reads.
     if (watch?.emitted === value) watch.wait();
   });
 }
 
-/** A promise would count as true, and as a key that no other job has. */
+/** Throws for a promise, which `filterJobs` would take for true, and `groupByKey` for a unique key. */
 function synchronous<T>(value: T, operator: string): T {
   if (!isThenable(value)) return value;
   // The job fails anyway, and a rejection must not end the process.
@@ -214,7 +215,7 @@ export function groupByKey<V = Variables, C extends object = JobContext, O = unk
   };
 }
 
-/** Some jobs together; each still owes its own `settle`. */
+/** A batch of jobs. Each must be settled, by its own `settle` or by that of the batch. */
 export interface LeasedBatch<V = Variables, C extends object = JobContext> {
   readonly jobs: readonly LeasedJob<V, C>[];
   /** Ends every job by its key; those without an entry by `otherwise`, default a failure. */
@@ -249,7 +250,7 @@ export function batchJobs<V = Variables, C extends object = JobContext>({
         const jobs = waiting.filter(({ ctx }) => !peekSignal(ctx).aborted);
         for (const { ctx, settle: end } of waiting) if (peekSignal(ctx).aborted) void end(outcome.giveBack());
         waiting = [];
-        // Reading a job starts its time-out, which `batchOf` stops again.
+        // Reading a job's members resumes its timeout, so collect the trails first: `batchOf` pauses the timeouts again.
         const trails = jobs.flatMap((job) => watchOf(job)?.trail ?? []);
         if (jobs.length > 0) emit(subscriber, batchOf(jobs), trails);
       };

@@ -1,4 +1,10 @@
-/** Emits the jobs of a pipeline. After an operator's error it fails the bad job, and emits those again that were discarded with it. */
+/**
+ * Emits jobs to the subscriber of an RxJS pipeline, and recovers from an operator's error, which unsubscribes the whole pipeline. It fails
+ * the job that caused the error, and emits the other jobs again to the next subscriber. If the error came from a buffer of jobs, they are
+ * all "suspects", and each is put "on trial" by emitting it alone.
+ *
+ * An `Emission` is one emitted job. It holds a credit (a slot in the worker), which it may lend while it sits in a filter or a buffer.
+ */
 import type { Subscriber } from 'rxjs';
 import { outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
@@ -19,7 +25,10 @@ export class Outlet implements EmissionOwner {
   /** The jobs of buffers that have failed. Each is emitted alone to find the bad ones, and all others wait. */
   readonly #suspects = new Map<Emission, Failure>();
   readonly #interruptions = new Map<Emission, number>();
-  /** Those that still run for a failed subscription, which the next one does not count. Each has how many jobs may run meanwhile. */
+  /**
+   * Jobs whose promises still run for a failed subscription, so the new subscription's operators do not count them against their
+   * concurrency limits. The value is the number of jobs that may safely run meanwhile.
+   */
   readonly #escaped = new Map<Emission, number>();
   #onTrial: Emission | undefined;
   /** Set while suspects may still be running, as in `Promise.all`. */
@@ -81,20 +90,20 @@ export class Outlet implements EmissionOwner {
   }
 
   dropped(emission: Emission): void {
-    // An operator such as `bufferCount` lets no job through alone.
+    // The suspect on trial never came out, as with `bufferCount`. The bad job cannot be singled out, so all suspects fail.
     if (emission === this.#onTrial) this.#failSuspects();
   }
 
   idle(emission: Emission): void {
     if (emission.trail.restsIn === 'filter') return emission.lend();
-    // The jobs of a buffer will be worked on, so they exceed `max` only if the buffer cannot fill otherwise.
+    // Buffered jobs will be worked on later, so they lend their credits only if the buffer could not fill otherwise.
     if (this.#all.size < this.#jobsMax) return;
     const holders = [...this.#all].filter(({ isLender }) => !isLender);
     if (holders.length >= this.#jobsMax && holders.every(({ trail }) => trail.isIdle)) for (const holder of holders) holder.lend();
   }
 
   settled(emission: Emission): void {
-    // In code that cannot be followed, this is the only sign of a queue that moves.
+    // A queue in the final subscriber cannot be observed. A settled job shows that it moves, so restart the timers of the later jobs.
     if (emission.trail.isInOwnCode) {
       const all = [...this.#all];
       for (const later of all.slice(all.indexOf(emission) + 1)) if (later.trail.isInOwnCode) later.advance();
@@ -164,7 +173,7 @@ export class Outlet implements EmissionOwner {
     for (const emission of this.#suspects.size > 0 ? this.#suspects.keys() : this.#all) {
       if (subscriber.closed || isTrialOpen()) return;
       if (!this.#hasRoom) {
-        // Their wait is no sign that the pipeline has dropped them.
+        // Stop their drop timers: these jobs wait here, so the pipeline has not dropped them.
         for (const waiting of this.#due) waiting.stop();
         return;
       }

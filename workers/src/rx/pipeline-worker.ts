@@ -1,4 +1,7 @@
-/** The worker behind a subscription. It outlives an error of the pipeline, so that `retry` finds its jobs and its credits again. */
+/**
+ * The worker behind one subscription of an RxJS pipeline. After an error of the pipeline it pauses and waits for a new subscriber, so that
+ * RxJS's `retry` gets the same jobs and the same `max`. After a normal unsubscription it drains.
+ */
 import type { Subscriber } from 'rxjs';
 import { peekSignal } from '../execution/handler-context.ts';
 import type { Handler } from '../job/handler.ts';
@@ -88,7 +91,7 @@ export class PipelineWorker {
     subscriber.add(() => {
       const hasFailed = isFailing();
       this.#subscriber = undefined;
-      // Without a delay, `retry` and `repeat` have subscribed again by then.
+      // Decide in a microtask. By then, a `retry` or `repeat` without a delay has subscribed again.
       void Promise.resolve().then(() => {
         if (this.#subscriber || this.#outlet.isClosed) return;
         if (hasFailed) this.#awaitSubscriber();
@@ -106,7 +109,7 @@ export class PipelineWorker {
     });
   }
 
-  /** Jobs that run beside a bad one get all the time they need. */
+  /** Drains only when no job is left, so that jobs which were running beside the failed one are not cut off by the drain deadline. */
   #drainIfUnused(): void {
     if (this.#outlet.isClosed && this.#jobs.size === 0) void this.#drain({});
   }

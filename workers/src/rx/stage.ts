@@ -3,7 +3,9 @@
  * unsubscribed. So this file observes the calls of the pipeline's own subscribers, and changes none of them.
  *
  * It relies on how RxJS 7 builds operators: each has a subscriber whose `destination` is that of the next one, and one that
- * flattens adds a further, inner subscriber to that destination for each value, in the order of the values.
+ * flattens adds a further, inner subscriber to that destination for each value, in the order of the values. A `Stage` observes one
+ * subscriber. A `Trail` records where one job is: "held" by an operator that works on it or queues it, or "resting" in one that has not
+ * passed it on.
  */
 import { isObservable, Observable, type Operator, type Subscriber, type TeardownLogic } from 'rxjs';
 import type { PassiveKind, Place, Trail } from './trail.ts';
@@ -23,7 +25,7 @@ interface Queued {
   /** Values without jobs share an entry, so the queue is bounded by the jobs. */
   count: number;
   readonly trails: readonly Trail[];
-  /** Those whose time-out ran before. */
+  /** The jobs whose timeout was paused on entering the queue, and must resume when they leave it. */
   readonly paused: readonly Trail[];
 }
 
@@ -88,7 +90,7 @@ class Stage implements Place {
   readonly #work: readonly Trail[] | undefined;
   /** The jobs of the nearest inner subscription that this subscriber is part of. */
   readonly #within: readonly Trail[];
-  /** The operator before this subscriber, once it has got a value, with its open inner subscriptions and its queue. */
+  /** The stage of the operator that feeds this subscriber, once it has got a value. The next fields describe that operator. */
   #previous: Stage | undefined;
   #inners = 0;
   #innersMax = 0;
@@ -151,7 +153,7 @@ class Stage implements Place {
       delivery = outer;
     }
     if (!own.isTaken && next) this.#keep(own, next);
-    // No inner subscriber keeps a value. This is one more input, as of `zip`, which was subscribed after the first had emitted.
+    // An inner subscriber never keeps a value. So this is really a further input, as of `zip`, subscribed after the first had emitted.
     if (!own.isTaken && trails.length > 0 && this.#work?.length === 0 && this.#next) this.#next.#previous = this;
   }
 
@@ -178,19 +180,21 @@ class Stage implements Place {
     if (cause) cause.isTaken = true;
     for (const trail of trails) {
       if (sender) trail.leave(sender);
-      // It enters a group. Reading it for its key was no work.
+      // The job enters a group of `groupBy`. Reading it to get its key was not work, so pause its timeout again.
       if (known && cause && !isDirect && !cause.stage.isEnd && !trail.isHeld) trail.job.wait();
     }
     return trails.length > 0 ? trails : (this.#work ?? []);
   }
 
-  /** Among the inputs of an operator such as `withLatestFrom`, it is the one that brings jobs. */
+  /**
+   * The stage that sends the current value. If an operator has several inputs, as `withLatestFrom` does, it is the one that carries jobs.
+   */
   #senderOf(cause: Delivery | undefined, isSame: boolean): Stage | undefined {
     if (cause && (isSame || (cause.stage.#next === this && cause.trails.length > 0))) return cause.stage;
     return this.#previous ?? cause?.stage;
   }
 
-  /** Values that the operator has kept stand for the same jobs as before, also in an array. Any other value stands for all. */
+  /** The resting jobs that an emitted value stands for: those of the same value, or of the array's members, or otherwise all of them. */
   #sourcesOf(value: unknown): readonly Trail[] {
     const all = [...this.resting.keys()];
     const same = all.filter((trail) => this.resting.get(trail) === value);
@@ -201,7 +205,10 @@ class Stage implements Place {
     return listed.length > 0 ? listed : all;
   }
 
-  /** The operator emits values of its own making, as `bufferWhen` does. Its inner subscriptions are timers, and it has no queue. */
+  /**
+   * Moves the queued jobs back to resting. The operator has emitted a new value, as `bufferWhen` does, so what looked like work on a queue
+   * was only its timers.
+   */
   #dissolveQueue(): void {
     for (let first = this.#queue[0]; first && this.#previous; first = this.#queue[0])
       for (const trail of this.#dequeue()) trail.arrive(this.#previous, first.value);
@@ -298,7 +305,10 @@ class Stage implements Place {
     this.#next.#innerClosed();
   }
 
-  /** A producer without a teardown, such as a promise, goes on. When it has a value, it asks whether its subscriber is closed. */
+  /**
+   * Keeps holding the jobs of a producer that cannot be unsubscribed, such as a promise. Its end is detected by a getter, because RxJS
+   * reads `closed` when the promise has a value.
+   */
   #awaitProducer(): void {
     this.#isOutlived = true;
     for (const trail of this.#within) trail.hold();
@@ -310,7 +320,7 @@ class Stage implements Place {
     Object.defineProperty(this.#subscriber, 'closed', { get });
   }
 
-  /** Operators hide their limits, but none is lower than the number of values that its operator has worked on at once. */
+  /** A lower bound of the operators' concurrency limits, which RxJS does not expose: the most values that each has worked on at once. */
   #safeConcurrency(): number {
     const next = this.#next;
     if (!next) return Number.POSITIVE_INFINITY;

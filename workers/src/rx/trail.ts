@@ -1,4 +1,8 @@
-/** Where one emitted job is among the operators of a pipeline. `stage.ts` writes it, and `emission.ts` acts on it. */
+/**
+ * Records where one emitted job is among the operators of an RxJS pipeline, so that the worker can tell a queued job from a dropped one. A
+ * job is "held" while an operator works on it or queues it, and "rests" in an operator that has not passed it on. `stage.ts` updates the
+ * trail, and `emission.ts` (the `Traveller`) acts on it.
+ */
 
 /** An error of an operator, with the jobs that its value stood for. */
 export interface Failure {
@@ -7,8 +11,8 @@ export interface Failure {
 }
 
 /**
- * An operator that only a further value or the end of its source can move, because it has no timer and no other input. A `buffer` emits
- * at the end, as `bufferCount` does. A `filter` does not.
+ * The kind of an operator that has no timer and no other input, so only a further value or the end of its source can make it emit. A
+ * `buffer` emits what it has at the end, as `bufferCount` does. A `filter` does not.
  */
 export type PassiveKind = 'filter' | 'buffer';
 
@@ -16,13 +20,13 @@ export type PassiveKind = 'filter' | 'buffer';
 export interface Place {
   /** The jobs that it has not passed on, with the values that stand for them. */
   readonly resting: Map<Trail, unknown>;
-  /** Own code gets the values, so what becomes of them cannot be seen. */
+  /** This is the final subscriber. User code gets the values, so what becomes of them cannot be seen. */
   readonly isEnd: boolean;
   readonly passiveKind: PassiveKind | undefined;
 }
 
 export interface Traveller {
-  /** Whether the time-out stands still. */
+  /** Whether the job's timeout is paused. */
   readonly isWaiting: boolean;
   /** Code has taken up the job since it last waited. */
   readonly isRead: boolean;
@@ -34,7 +38,7 @@ export interface Traveller {
   advance(): void;
   /** An error has ended the subscription, but a promise goes on with the job, and no longer counts toward its operator's limit. */
   escapeLimit(safeConcurrency: number): void;
-  /** The trail has changed, and the operators have returned. */
+  /** Called in a microtask after the trail has changed, when the operators' synchronous calls have returned. */
   review(): void;
 }
 

@@ -1,16 +1,14 @@
 /**
- * The best source that the broker offers: our job stream, else a job session, else Zeebe's stream beside polls, else
- * polls alone. It is chosen again when the broker comes back.
+ * Chooses the best way to fetch jobs that the broker offers. In order: Millrace's bidirectional job stream; a job session, which carries
+ * the same protocol over separate calls; Zeebe's push stream together with polls; polls alone. After an outage the better ways are tried
+ * again.
  */
 import { channelOf, runJobStream } from './job-stream.ts';
 import { runPoll } from './poll.ts';
 import { runPush } from './push.ts';
 import { closeOn, type RunSource, type SourceContext, type SourceEnd, type SourceMode } from './source.ts';
 
-/**
- * Least time between two tries for the job stream at a broker that did not offer it, in
- * milliseconds: each costs it one call.
- */
+/** The minimum time between two probes for the job stream at a broker that did not offer it, in milliseconds. */
 const AGAIN_MS_MIN = 30_000;
 
 const runPushOrPoll: RunSource = async (context) => ((await runPush(context)) === 'stopped' ? 'stopped' : runPoll(context));
@@ -24,12 +22,12 @@ export function sessionOr(mode: 'poll' | 'push', runFallback: RunSource): RunSou
 }
 
 /**
- * Runs the fallback while the job stream is not offered in this mode; a broker that went away and came back is asked
- * for its job stream anew, for it may be a newer one.
+ * Runs the job stream (or, in another `mode`, a job session), and the fallback while that is not offered. A broker that comes back from an
+ * outage is probed again, because it may have been upgraded.
  */
 async function runWithFallback(context: SourceContext, mode: SourceMode, runFallback: RunSource): Promise<SourceEnd> {
   const { stop } = context;
-  // Sessions may be given up only because the broker behind a load balancer is down, so its first return always counts.
+  // Sessions may have failed only because the broker behind a load balancer was down. So they are always retried at the first recovery.
   const returns = watchReturns(context, mode === 'job-stream' ? context.timing.now() : Number.NEGATIVE_INFINITY);
   try {
     while ((await runJobStream(context, mode)) === 'unsupported') {
@@ -54,9 +52,7 @@ async function runWithFallback(context: SourceContext, mode: SourceMode, runFall
   }
 }
 
-/**
- * Resolves when the job stream has been open and has ended, or when the fallback has. An open stream ends the fallback.
- */
+/** Tries the job stream after each recovery of the cluster, and stops the fallback once it opens. Resolves when either has ended. */
 async function streamReturns(context: SourceContext, mode: SourceMode, returns: Returns, fallback: AbortController): Promise<void> {
   let wasOpen = false;
   while (!fallback.signal.aborted) {
@@ -67,7 +63,7 @@ async function streamReturns(context: SourceContext, mode: SourceMode, returns: 
       {
         ...context,
         onMode(_mode, state) {
-          // Until it is open the fallback's mode is the truth.
+          // Until the stream is open, the status keeps showing the fallback's mode.
           if (state === 'open' && !wasOpen) {
             wasOpen = true;
             fallback.abort();
@@ -80,9 +76,9 @@ async function streamReturns(context: SourceContext, mode: SourceMode, returns: 
   }
 }
 
-/** The returns of a cluster. */
+/** Watches for a cluster's recoveries: changes of its health from down to up. */
 interface Returns {
-  /** Resolves at the next return that is not too soon after the one before, and at the stop. */
+  /** Resolves at the next recovery that is not too soon after the previous one, or when the source stops. */
   next(): Promise<void>;
   /** Resolves a waiting `next`. */
   interrupt(): void;

@@ -1,4 +1,7 @@
-/** Ends the poll or push stream of a source that stops. A job that is sent to a cancelled call stays leased to nobody. */
+/**
+ * Cancels a poll or push stream gently when the worker stops fetching. A job that the broker sends to a cancelled call is never received,
+ * and stays leased until its lease expires.
+ */
 import type { Cancel, Timing } from '../time/timing.ts';
 import type { SourceContext } from './source.ts';
 
@@ -9,8 +12,8 @@ const NOTICE_MS = 50;
 const STEP_MS = 10;
 
 /**
- * Calls `cancelCall` after the grace. Meanwhile no job returns to the cluster, which would send it to this very call.
- * The result is for a call that has ended by itself.
+ * Calls `cancelCall` after the grace period. Until shortly after that, commands that make a job available again are held back, because the
+ * broker could send the job to this very call. Call the returned function if the call ends by itself first.
  */
 export function cancelAfterGrace({ timing, cluster }: SourceContext, cancelCall: () => void): Cancel {
   const release = cluster.holdReturns();

@@ -1,11 +1,15 @@
-/** The credits that the broker holds for one subscription of a job stream, or for the stream's pool. */
+/**
+ * Tracks the credits that the worker has granted the broker on a job stream. Each credit lets the broker send one job. They belong either
+ * to one subscription, or to the stream's pool, which several subscriptions share. In a "refill", the broker puts the credit of a finished
+ * job back into the pool by itself.
+ */
 
 import type { StreamCredits } from '../connection/gateway.ts';
 import type { SourceCredits } from '../flow-control/credit-pool.ts';
 
-/** The pools of our client have this member, which is no part of its public types. Those of other gateways lack it. */
+/** A pool that supports refills. `@millrace/client` provides the member outside its public types; custom gateways lack it. */
 export interface RefillingPool extends StreamCredits {
-  /** `onAdded` is called before the commands of these results resolve. */
+  /** `onAdded` reports the broker's refills. It is called before the promises of the outcomes that caused them resolve. */
   refill?: { isWanted(): boolean; onAdded(count: number): void } | undefined;
 }
 
@@ -16,9 +20,9 @@ export class CreditWindow {
   #broker: StreamCredits | undefined;
   /** Credits that the broker has. */
   #sent = 0;
-  /** Those of them that it was asked to return. */
+  /** How many of the sent credits the broker has been asked to return. */
   #returning = 0;
-  /** Credits that the broker has added to its pool by itself. They become sent ones when they are free here. */
+  /** Refills that the broker has made. Each moves to `#sent` once the worker has a free credit to match it. */
   #refilled = 0;
   #isClosed = false;
   /** Lets `#requestCredits` go on when the broker may have room for credits again. */
@@ -59,12 +63,15 @@ export class CreditWindow {
     };
   }
 
-  /** Jobs have arrived for the credits of a pool. Frees those of at most `wanted` jobs, and returns for how many it could. */
+  /**
+   * Accounts for `jobs` jobs that the broker has sent on a pool's credits. Frees the credits of at most `wanted` of them, for their job
+   * type to hold. Returns how many jobs are covered; the caller gives the rest back.
+   */
   spend(jobs: number, wanted: number, weight: number): number {
     const seized = this.credits.seize(this.#refilled);
     this.#sent += this.#useRefilled(seized);
     const paid = Math.min(wanted, Math.floor(this.#sent / weight));
-    // A refill is not free if its job is still held, or had no credit. The jobs that it has brought go back, and it is used up.
+    // A refill has no free credit here if its job is still held, or never had one. Write it off, since the jobs it paid for go back.
     const unpaid = this.#refilled > 0 ? (jobs - paid) * weight : 0;
     this.cancel(paid * weight + unpaid - this.#useRefilled(unpaid));
     return paid;
@@ -118,7 +125,7 @@ export class CreditWindow {
       (returned) => {
         if (this.#broker !== broker) return;
         this.#returning = 0;
-        // Jobs may have taken the place of the credits that were asked for.
+        // The broker may return refills, if jobs have meanwhile used the credits that were asked for.
         this.#useRefilled(Math.max(0, returned - this.#sent));
         this.cancel(returned);
       },

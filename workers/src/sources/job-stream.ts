@@ -1,6 +1,7 @@
 /**
- * Our job stream as a source. The worker gives its credits to the broker, which sends waiting jobs
- * first and never more jobs than it has credits.
+ * Fetches the jobs of one type over Millrace's bidirectional job stream. The worker grants the broker credits, one for each job that it can
+ * take, and the broker never sends more. A subscription has credits of its own, or joins the stream's pool, whose credits several job types
+ * share.
  */
 
 import type { GatewayError, JobStreamSubscription, RawJob, StreamCredits } from '../connection/gateway.ts';
@@ -17,7 +18,7 @@ export function runJobStream(context: SourceContext, mode: SourceMode = 'job-str
   return new JobStreamSource(context, mode).run();
 }
 
-/** Polls and push carry the job stream in a job session. */
+/** The channel for a mode. `poll` and `push` use a job session, which carries the job stream's protocol over separate calls. */
 export function channelOf({ cluster }: SourceContext, mode: SourceMode): JobStreamChannel {
   return mode === 'job-stream' ? cluster.jobStream : cluster.session;
 }

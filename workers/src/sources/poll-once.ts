@@ -1,5 +1,6 @@
 /**
- * One poll. It uses credits, passes the jobs on, and reports the result to the cluster's health.
+ * Makes one poll for jobs. It passes the jobs on, frees the credits (job slots) that got no job, and reports the result to the cluster's
+ * health tracker.
  */
 
 import { isUnreached, type RawJob, statusOf } from '../connection/gateway.ts';
@@ -14,7 +15,7 @@ export interface PollEnd {
   readonly jobs: number;
   /** The poll failed. */
   readonly failed: boolean;
-  /** The cluster's health already holds the next poll back. */
+  /** The poll failed, and the cluster's health tracker already delays the next one, so the caller needs no backoff of its own. */
   readonly heldBack: boolean;
   /** How long it took, in milliseconds. */
   readonly tookMs: number;
@@ -26,7 +27,7 @@ export interface PollEnd {
  */
 const LATE_MS_MAX = 10_000;
 
-/** Polls once with `asked` credits of the credits, which it uses up or returns. Never rejects. */
+/** Polls once for `requested` jobs, whose credits the caller has reserved. Each credit is used or freed. Never rejects. */
 export async function pollOnce(context: SourceContext, credits: SourceCredits, requested: number, waitMs: number): Promise<PollEnd> {
   const { cluster, timing, stop } = context;
   const beganAtMs = timing.now();

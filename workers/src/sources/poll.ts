@@ -1,11 +1,14 @@
-/** Long polls, one at a time. Every broker offers them. */
+/**
+ * Fetches the jobs of one type by long polls, one at a time. Every broker supports them. Each poll first reserves credits, the worker's job
+ * slots, which it shares with the polls and streams ("sources") of other types and clusters.
+ */
 import { createBackoff } from '../time/backoff.ts';
 import { pollOnce } from './poll-once.ts';
 import { closeOn, type RunSource } from './source.ts';
 
 /** Jobs in one poll at most. */
 const POLL_JOBS_MAX = 1_000;
-/** How long a poll may be parked while others have no credit at all, in milliseconds. */
+/** How long a poll may wait at the broker when there are fewer credits than sources, in milliseconds. */
 const SCARCE_POLL_MS = 1_000;
 /** An empty response that comes sooner did not wait for jobs, in milliseconds. */
 const WAIT_MS_MIN = 500;
@@ -25,7 +28,7 @@ export const runPoll: RunSource = async (context) => {
       // probe of a cluster that was down, because only its response shows the other sources that
       // the cluster is back.
       const returnsAtOnce = (credits.isShared && (requested > 1 || credits.hasBacklog)) || context.cluster.health.state === 'down';
-      // 0 means the default of the broker.
+      // -1 returns at once. A wait of 0 would select the broker's default.
       const waitMs =
         returnsAtOnce || context.longPollMs === 0
           ? -1

@@ -1,4 +1,7 @@
-/** Notices when jobs may have waited in the buffers of a push stream for a good part of their lease. */
+/**
+ * Detects a worker that cannot keep up with a push stream. While reading is paused, jobs wait in the transport's buffers, and nobody renews
+ * their leases. `onLag` is called when the buffers may not have been empty for `lagMsMax` milliseconds.
+ */
 import type { Cancel, Timing } from '../time/timing.ts';
 
 /** A stream that was read for so long without a pause has empty buffers, in milliseconds. */

@@ -1,6 +1,6 @@
 /**
- * Zeebe's job stream as a source. That stream knows no credits, so the worker stops reading while
- * it has none. The stream carries only jobs that become available later, so polls fetch the others.
+ * Fetches jobs over Zeebe's push stream. That stream has no flow control by job count, so the worker stops reading while it has no credits
+ * (free job slots). The stream only carries jobs that become available while it is open, so polls fetch the backlog.
  */
 
 import type { GatewayError, PushStream, RawJob } from '../connection/gateway.ts';
@@ -45,7 +45,7 @@ class PushSource {
   #lag: PushLag | undefined;
   /** The stream was cancelled because the worker could not keep up with it. */
   #hasLagged = false;
-  /** Until a job comes without a lease token. */
+  /** Whether the broker issues lease tokens, as Millrace does and Zeebe does not. Assumed until a job arrives without one. */
   #isFenced = true;
 
   constructor(context: SourceContext, backlog: BacklogPolls) {
@@ -122,7 +122,8 @@ class PushSource {
         this.#lag = undefined;
         resolve(error);
       };
-      // Nobody renews the leases of unread jobs. Their tokens would be out of date, and their lost leases become incidents.
+      // Nobody renews the leases of unread jobs. With lease tokens, such jobs would be stale on arrival, and repeated lost leases raise an
+      // incident. So a stream that lags is cancelled, and polls take over until the backlog is gone.
       this.#hasLagged = false;
       this.#lag = new PushLag(timing, subscription.leaseMs * UNREAD_SHARE_MAX, () => {
         this.#hasLagged = this.#isFenced;
@@ -157,7 +158,7 @@ class PushSource {
     }
   }
 
-  /** Expects up to so many jobs less, and stops reading when none is left. Returns how many. */
+  /** Lowers the number of expected jobs by up to `jobs`, and pauses the stream when it reaches 0. Returns by how much it was lowered. */
   #reclaim(jobs: number): number {
     const reclaimed = Math.min(jobs, this.#jobsExpected);
     this.#jobsExpected -= reclaimed;

@@ -1,6 +1,6 @@
 /**
- * What every source of jobs gets. A source requests jobs only for credits, and ends soon after
- * `stop`.
+ * The interface of a source: a poll loop or stream that fetches the jobs of one type from one cluster. A source requests only as many jobs
+ * as it has credits (free job slots), and ends soon after `stop` aborts.
  */
 import type { PoolMembership } from '@millrace/client';
 import type { Cluster } from '../connection/cluster.ts';
@@ -13,7 +13,7 @@ import type { StreamPools } from './stream-pools.ts';
 /** How jobs come. */
 export type SourceMode = 'poll' | 'push' | 'job-stream';
 
-/** How a job type uses the credit pools of a cluster's job streams. */
+/** How a job type joins a job stream's pool: credits at the broker that several job types share. */
 export interface Pooling {
   readonly membership: PoolMembership;
   readonly pools: StreamPools;

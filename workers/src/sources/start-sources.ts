@@ -1,6 +1,7 @@
 /**
- * Starts a source for each task and cluster, and with a rate per tenant for each tenant. It
- * restarts a source that ends by itself.
+ * Starts the worker's sources: the poll loops or streams that fetch jobs. There is one for each task and cluster, and with a per-tenant
+ * rate, for each tenant too. A source that ends by itself is restarted. Sources share the worker's credits (job slots). A job session is
+ * Millrace's job stream protocol, carried over polls or a push stream.
  */
 import { hostname } from 'node:os';
 import type { Cluster } from '../connection/cluster.ts';
@@ -77,7 +78,7 @@ export function startSources(context: SourcesContext): RunningSources {
   const { options, tasks, clusters, pool, timing } = context;
   const worker = options.name ?? `${hostname()}-${process.pid}`;
   const run = sources[options.source ?? workerDefaults.source];
-  // This throws for a task that cannot run. No source may have started by then, for nobody could stop it.
+  // This throws for a job that weighs more than `max`. It must come before any source starts, because nobody could stop that source.
   const credits = tasks.map((task) => ({ task, jobType: pool.addJobType({ ...task, name: task.type }) }));
   const memberships = poolMemberships(tasks, clusters.length, pool.max);
   const pooled = clusters.map((cluster) => ({ cluster, pools: streamPools(context, cluster, [...memberships.keys()]) }));
@@ -105,7 +106,7 @@ export function startSources(context: SourcesContext): RunningSources {
   return { jobTypes: new Map(credits.map(({ task, jobType }) => [task.type, jobType])), ended: Promise.all(ended) };
 }
 
-/** To the worker's credits, a pool at a broker is one more stream, with the shares of all its members. */
+/** Sets up the credits that several tasks share at the broker. Locally they count as one more stream, with the sum of the tasks' shares. */
 function streamPools({ pool, clusters }: SourcesContext, cluster: Cluster, members: readonly Task[]): StreamPools {
   const share = members.reduce((sum, task) => sum + task.share, 0);
   const jobType = pool.addJobType({ name: `pool of ${cluster.id}`, share, priority: members[0]?.priority ?? 0 });
@@ -187,7 +188,7 @@ function sourceContext(
       ),
     onJob(raw, credits) {
       const lacksNotices = hasNoStream(options) && (cluster.session.state === 'idle' || cluster.session.state === 'unsupported');
-      // A broker that gives tokens has job streams. Others are not asked for one.
+      // Open a job stream just for notices of cancelled jobs. Only a broker that issues lease tokens has one, so others are not asked.
       if (lacksNotices && raw.leaseToken !== undefined) cluster.cancelWatch.add(subscription);
       runner.start(raw, task, credits, cluster);
     },

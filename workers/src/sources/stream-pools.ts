@@ -1,4 +1,7 @@
-/** The credit pools at one cluster, one for each job stream, and the job types that use them. */
+/**
+ * Manages the credit pools at one cluster. A credit lets the broker send one job. A pool holds the credits of one job stream for several
+ * job types together (its "members"), so that the broker can spend them on whichever type has jobs.
+ */
 import type { PoolMembership } from '@millrace/client';
 import type { StreamCredits } from '../connection/gateway.ts';
 import { SUBSCRIPTIONS_MAX } from '../connection/joined-job-streams.ts';
@@ -37,7 +40,7 @@ export class StreamPools {
     const entry = this.#pools.get(pool);
     if (entry === undefined || --entry.members > 0) return;
     this.#pools.delete(pool);
-    // The broker would keep them for the next member. A stream that has ended has none.
+    // Take the credits back, or the broker would keep them for the next member. This fails harmlessly if the stream has ended.
     pool.takeCredits(entry.window.atBroker).catch(() => {});
     entry.window.close();
     entry.window.lose();
@@ -45,8 +48,8 @@ export class StreamPools {
 }
 
 /**
- * Chooses the tasks that use a pool. A broker knows only its own pool, so what must hold among several
- * sources stays with the worker: a limit that they share, priorities, and saving up for a heavy job.
+ * Chooses the tasks that join a pool. A broker sees only its own pool, so a task stays out where a rule spans several streams: a limit
+ * shared between clusters or tenants, differing priorities, or saving up credits for a heavy job.
  */
 export function poolMemberships(tasks: readonly Task[], clusters: number, max: number): ReadonlyMap<Task, PoolMembership> {
   const isLimited = (task: Task) =>
@@ -55,7 +58,7 @@ export function poolMemberships(tasks: readonly Task[], clusters: number, max: n
   const members = tasks.filter((task) => task.weight <= POOL_CREDITS_MAX && !(isLimited(task) && hasSeveralSources(task)));
   const isOnePool = clusters === 1 && members.length === tasks.length && tasks.length <= SUBSCRIPTIONS_MAX;
   const areAlike = tasks.every(({ weight, priority }) => weight < 2 && priority === tasks[0]?.priority);
-  // A lone type has nothing to share, but a pool activates its next jobs in the commit of its outcomes.
+  // Even a single type gains from a pool: the broker then activates the next jobs in the same commit as the outcomes.
   const isUseful = members.length > 1 || (isOnePool && !members.some(isLimited));
   if (!isUseful || !(isOnePool || areAlike)) return new Map();
   return new Map(

@@ -43,7 +43,7 @@ function withPlainErrors(fields: LogFields): LogFields {
 function plain(value: unknown, depth: number): unknown {
   if (!isError(value)) return value;
   const { name, message, stack, cause, errors, toJSON } = value as Error & { readonly errors?: unknown; readonly toJSON?: unknown };
-  // Its author has chosen what may be written, as that of an HTTP client does for the request.
+  // With `toJSON`, the error's author has chosen what may be logged. An HTTP client, for example, may leave out the request.
   if (typeof toJSON === 'function') return value;
   if (depth === 0) return { name, message };
   const inner = Array.isArray(errors) ? errors.map((one) => plain(one, depth - 1)) : errors;

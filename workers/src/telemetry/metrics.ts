@@ -11,7 +11,7 @@ export interface TypeMetrics {
   settled: Record<SettledKind, number>;
   /** Jobs whose JSON could not be read. */
   unreadable: number;
-  /** Jobs that came again while in hand. */
+  /** Jobs that were delivered again while their handler was waiting or running. */
   duplicates: number;
   /** Jobs that were not requested and were given back. */
   surplus: number;
@@ -25,24 +25,24 @@ export interface TypeMetrics {
   failedRenewals: number;
   /** Sum of the times handlers took, in milliseconds. */
   handlerMs: number;
-  /** Credits that outlived their lease. */
+  /** Jobs that still held a credit well after their lease had ended. */
   leaks: number;
 }
 
-/** Credits of one job type now, in jobs. */
+/** The current use of the worker's credits (job slots) by one job type, in jobs. */
 export interface TypeCredits {
   readonly held: number;
-  /** Jobs that may arrive. Types that share a pool at the broker each count its credits. */
+  /** Jobs that may arrive. If several types share their credits at the broker, each type counts all of them. */
   readonly requested: number;
 }
 
 /** A snapshot of a worker's counts. */
 export interface WorkerMetrics {
-  /** Credits at most, held, and asked for. */
+  /** The worker's capacity in credits (job slots). `held` of them are taken by jobs, and `requested` are reserved for jobs to come. */
   readonly max: number;
   readonly held: number;
   readonly requested: number;
-  /** Asks that had to wait for a credit. */
+  /** Requests for jobs that had to wait for a free credit. */
   readonly creditWaits: number;
   readonly types: Readonly<Record<string, Readonly<TypeMetrics> & TypeCredits>>;
 }

@@ -1,4 +1,7 @@
-/** Replays the journals of open runs against new code, before that is deployed. */
+/**
+ * A determinism check for use before a deployment. It replays the journal (the recorded durable steps) of each open run against the new
+ * handler code, and reports the runs that this code could not continue.
+ */
 
 import { type JobDefinition, MillraceError, type RunSummary, type Runs } from '@millrace/client';
 import { parseJson } from '@millrace/client/internal';
@@ -34,15 +37,15 @@ export interface ReplayReport {
   /** The open runs that have a journal. */
   readonly checked: number;
   /**
-   * Those that the handler would hand back or stop, or whose replay fails. Also those with an old journal that allows what a new run
-   * would be refused for.
+   * The runs whose journal the handler's code does not match, or whose replay fails or times out. It also lists runs that only work because
+   * their journal has format 0, from an earlier SDK release with looser rules: a new run of the same code would be refused.
    */
   readonly departures: readonly (Pick<RunSummary, 'key' | 'id'> & { readonly problem: string })[];
 }
 
 /**
  * Replays each open run of a job. No step runs and nothing is written, but code outside of steps runs as in any replay.
- * It needs the history and the permission to read, and rejects with the client's errors.
+ * The broker's history (its query database) must be enabled, and the client needs permission to read it. Rejects with the client's errors.
  *
  * @example
  * const { departures } = await checkReplay(client, 'charge-card', chargeCard);

@@ -1,11 +1,14 @@
-/** Carries the plain values of a test through the JSON of a handler that runs alone with a codec. */
+/**
+ * Helpers of `runHandler` with a codec. A test supplies plain values, which may contain binary data that JSON cannot hold. These functions
+ * convert them to the codec's JSON-safe ("packed") form, as the handler would get them from a broker.
+ */
 import type { JobCodec } from '@millrace/client';
 import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { BpmnError } from '../job/errors.ts';
 import type { Variables } from '../job/job.ts';
 import type { StepAnswers } from './memory-journal.ts';
 
-/** What a broker would send back. */
+/** The variables after a round trip through JSON, as a broker would return them. */
 export function sent(variables: unknown): Variables {
   return parseJson(stringifyJson(variables) ?? '{}') as Variables;
 }

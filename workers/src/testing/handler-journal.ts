@@ -1,11 +1,14 @@
-/** The journal of a handler that runs alone. Its clock jumps to the next due time whenever the job is parked. */
+/**
+ * The broker's side of durable steps for `runHandler`, which tests a handler without a worker. It keeps the journal (the record of steps,
+ * sleeps, waits and calls) between replays. Whenever the job is parked to wait, the clock jumps to the next due time.
+ */
 import type { Job } from '../job/job.ts';
 import { Journal, type JournalParts } from '../steps/journal.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { realTiming, type Timing, within } from '../time/timing.ts';
 import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
 
-/** How long a handler that nothing can wake gets to go on by itself, in milliseconds. */
+/** How long to wait in real time for a parked job to wake before it counts as stuck, in milliseconds. */
 const GO_ON_MS_MAX = 1_000;
 
 /** The journal of a job that no worker holds. */
@@ -44,7 +47,7 @@ export class HandlerJournal {
     return this.#broker.beginUndoing();
   }
 
-  /** Resolves when the job is not parked any more, or with the reason why it would be for ever. */
+  /** Resolves with undefined when the job is no longer parked, or with an error message if nothing will ever wake it. */
   async wake(): Promise<string | undefined> {
     const broker = this.#broker;
     const woken = new Promise<void>((resolve) => (broker.onWake = resolve));

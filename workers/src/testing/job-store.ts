@@ -175,7 +175,10 @@ export class JobStore {
     return job !== undefined;
   }
 
-  /** Writes to a job's journal, which later deliveries carry. Then it parks or restarts the job if the journal says so. */
+  /**
+   * Writes to a job's journal of durable steps, which later deliveries carry. If the journal says so, it then parks the job (releases it
+   * until a sleep, wait or call ends) or restarts it with new input.
+   */
   writeJournal(key: string, journal: MemoryJournal, request: Omit<WriteJournalRequest, 'jobKey'>): WrittenJournal {
     this.journals.set(key, journal);
     const written = journal.write(request);

@@ -50,7 +50,7 @@ export class MemoryJobStream implements JobStream {
     return [...this.#subscriptions].reduce((sum, { credits }) => sum + credits, 0);
   }
 
-  /** Ends the stream; undefined means in order. */
+  /** Ends the stream, with an error or normally. */
   close(error?: GatewayError): void {
     for (const subscription of this.#subscriptions) this.#context.jobs.consumers.delete(subscription);
     this.#subscriptions.clear();

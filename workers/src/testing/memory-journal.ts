@@ -1,4 +1,10 @@
-/** The broker's side of one job's journal, in memory. The test answers its waits and calls. */
+/**
+ * An in-memory fake of the broker's side of one job's journal: the record of its durable steps, sleeps, waits and calls. The test answers
+ * the waits and calls.
+ *
+ * An entry is "open" until it has a result, and then "settled". The job is "parked" while its handler waits for an open entry. A fan-out is
+ * the entry of a `ctx.callAll`. An undo is the compensation of a step or call, which runs if the job fails for good.
+ */
 import type { JobJournal, JournalEntry, NewJournalEntry, WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { encodeVariables, FORMAT, parseJson } from '@millrace/client/internal';
 import { EntryKind, JournalState, type JournalEntry as WireEntry } from '@millrace/proto/v1/journal';
@@ -79,15 +85,15 @@ export class MemoryJournal {
   readonly #open = new Map<Key, number>();
   #bytes = 0;
   #parkDelayMs = 0;
-  /** Answers that the test has promised. */
+  /** The pending promises of the test's `onWait` and `onCall`. */
   readonly promised = new Set<Promise<void>>();
   readonly #mailbox: NonNullable<StepAnswers['mailbox']>[number][];
-  /** The inputs of each fan-out that have come, by the id of its entry. */
+  /** The inputs received so far for each fan-out, by the id of its entry. A large fan-out arrives in several writes. */
   readonly #inputs = new Map<string, readonly string[]>();
   /** The open receives, with their names. */
   readonly #receives = new Map<Key, readonly string[]>();
   readonly #outcomes: End[][] = [];
-  /** For each call with an undo: adds to its end what the undo needs, if a child has completed. */
+  /** For each call with an undo: a function that marks the call's result as needing the undo, if a called job or process has completed. */
   readonly #withUndo = new Map<Key, (end: End) => End>();
   readonly #races = new Map<Key, NonNullable<NewJournalEntry['race']>>();
   readonly #decided = new Set<string>();
@@ -136,7 +142,7 @@ export class MemoryJournal {
 
   write(request: Omit<WriteJournalRequest, 'jobKey'>): WrittenJournal {
     const { known = 0, entries = [], park = false, resumeWithParkDelayMs = 0 } = request;
-    // No other worker could take the run, so the test gets the reason as a failure.
+    // A worker asks for a hand-back when its code does not match the journal. No other worker exists here, so fail with the reason.
     if (request.handBack !== undefined) throw new GatewayError('FAILED_PRECONDITION', request.handBack);
     const added = entries.filter((entry) => !this.#ids.has(idOf(entry)));
     const bytes = added.reduce(

@@ -27,7 +27,7 @@ import { HandlerJournal } from './handler-journal.ts';
 import type { StepAnswers } from './memory-journal.ts';
 import { reported, stored } from './stored-variables.ts';
 
-/** The circumstances of a run. */
+/** Options of `runHandler`. */
 export interface RunHandlerOptions {
   /** Interceptors around the handler, outermost first. */
   readonly use?: readonly AnyInterceptor[];
@@ -36,7 +36,7 @@ export interface RunHandlerOptions {
   readonly timing?: Timing;
   /** Answers the handler's waits and calls. Sleeps and time-outs take no time, and the handler is replayed after each. */
   readonly steps?: StepAnswers;
-  /** Has no effect. */
+  /** Has no effect. It is accepted so that older tests still work. */
   readonly edition?: 2027 | undefined;
   /** Also replays the handler between two steps. Default: false. */
   readonly strict?: boolean;
@@ -104,7 +104,7 @@ export async function runHandler<V = Variables, C extends object = DurableContex
   }
 }
 
-/** `after`: how many entries had settled when it was saved. */
+/** The variables saved by `ctx.progress` inside a durable step. `after` is the number of settled journal entries at that time. */
 type StepCheckpoint = { readonly saved: object; readonly after: number };
 
 type Run = (job: Job, ctx: JobContext) => unknown;
@@ -154,7 +154,7 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
     });
     let journal: Journal | undefined;
     const beganAtMs = realTiming.now();
-    // The caller only awaits the outcome, so nobody would move a virtual clock on. Steps need one that goes.
+    // The test only awaits the outcome, so nobody advances a virtual clock. Steps need a running clock, so add the real time elapsed.
     const now = () => timing.now() + (journal && timing !== realTiming ? realTiming.now() - beganAtMs : 0);
     const scope: AttemptScope = {
       timing: { ...realTiming, now },
@@ -206,7 +206,7 @@ async function enqueued(
   return { key: '1' };
 }
 
-/** As in the broker, the checkpoint of a step ends with the next step that is not tried again. */
+/** Drops a step's checkpoint once a step has ended for good, as the broker does. A failed try that will be retried keeps it. */
 function unlessEnded(checkpoint: StepCheckpoint | undefined, { settled }: Journal): StepCheckpoint | undefined {
   return settled.slice(checkpoint?.after).some((entry) => entry.kind === 'step' && retryMarkOf(entry) !== true) ? undefined : checkpoint;
 }

@@ -1,4 +1,6 @@
-/** Does to variables what their way through a client and a broker does, so that a test fails where a real worker would. */
+/**
+ * Imitates the serialization and the limits that variables meet in a client and a broker, so that a test fails where a real worker would.
+ */
 import { encodeVariablesLeniently, parseJson } from '@millrace/client/internal';
 import { refusalText } from '../execution/report.ts';
 import { messageOf } from '../job/errors.ts';

@@ -6,7 +6,7 @@ import { worker } from '../worker.ts';
 import { createMemoryGateway, type MemoryGatewayOptions } from './memory-gateway.ts';
 import { createVirtualTiming } from './virtual-timing.ts';
 
-/** Makes the surroundings. */
+/** Returns a virtual clock, a gateway, and `declare`, which makes a worker builder that uses both. */
 export function setUpWorker(gatewayOptions: MemoryGatewayOptions = {}, options: WorkerOptions = {}) {
   const timing = createVirtualTiming();
   const gateway = createMemoryGateway(timing, gatewayOptions);

@@ -17,9 +17,8 @@ const CEILING_MS_MIN = 10;
 
 /**
  * The wait before retry number `attempt` (from 0), in milliseconds: between half the ceiling and
- * the ceiling, which grows from `baseMs` to `ceilingMs`. The lower half is left out because a wait
- * near 0 drawn at the top of the ramp is a wasted call: 20 s of refusals cost about 8 calls, not
- * 13.
+ * the ceiling, which grows from `baseMs` to `ceilingMs`. Full jitter is avoided, because a wait near 0 during a long outage wastes a call:
+ * 20 s of refusals cost about 8 calls, not 13.
  */
 export function backoffMs(attempt: number, random: () => number, options: BackoffOptions = {}): number {
   const { baseMs = 100, factor = 4, ceilingMs = 5_000 } = options;

@@ -3,7 +3,7 @@ import { type Duration, parseDuration } from '@millrace/client';
 
 export type { Duration };
 
-/** 50 years in milliseconds. A larger number is a timestamp in the place of a duration. */
+/** 50 years in milliseconds. A larger number is most likely a timestamp that was passed by mistake. */
 export const PLAUSIBLE_MS_MAX = 50 * 365.25 * 86_400_000;
 
 /**

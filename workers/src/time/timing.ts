@@ -12,7 +12,7 @@ export interface Timing {
   now(): number;
   /** Runs once after `delayMs` milliseconds. */
   after(delayMs: number, run: () => void): Cancel;
-  /** Runs once when the present batch of input has been worked off. */
+  /** Runs once after the current I/O callbacks, like `setImmediate`. */
   soon(run: () => void): void;
   /** A number in [0, 1). */
   random(): number;
@@ -21,7 +21,7 @@ export interface Timing {
 /** Longest delay Node's timers keep without overflowing, in milliseconds. */
 export const TIMER_DELAY_MS_MAX = 2_147_483_647;
 
-/** Node asks native code for `timeOrigin` each time. It is read again only when fake timers replace `performance`. */
+/** Caches `performance.timeOrigin`, which is a native call. It is read again only when fake timers replace `performance`. */
 let known = { clock: performance, originMs: performance.timeOrigin };
 
 /** The machine's clock. */

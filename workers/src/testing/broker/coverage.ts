@@ -102,7 +102,7 @@ function letsGoOn({ type, scope, interrupting }: ExecutableElement): boolean {
   return mayInterrupt && !interrupting;
 }
 
-/** A loop's body stands beside its inner instances under the same id: it is no further visit. */
+/** Whether an element instance counts as a visit. A multi-instance body has the same id as its inner instances, so it does not. */
 function isWalked({ type }: { readonly type: string }): boolean {
   return type !== 'PROCESS' && type !== 'MULTI_INSTANCE_BODY';
 }

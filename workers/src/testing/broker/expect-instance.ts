@@ -30,12 +30,12 @@ export interface InstanceExpectation {
   toHaveCorrelated(name: string): Promise<void>;
 }
 
-/** An instance to be judged. */
+/** A process instance that assertions can inspect. */
 export interface InstanceView {
   readonly key: string;
-  /** Waits until nothing moves, then answers what there is. */
+  /** Waits until the broker is idle, and returns the instance's history and open jobs. */
   look(): Promise<Checked>;
-  /** Gives the values of variables that a codec has written. Rejects if it cannot. */
+  /** Decodes variables that a codec has encrypted or offloaded. Rejects if it cannot. */
   open?(variables: object): Promise<object>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Says whether a broker is idle, and if not, why. It decides by the records, by who asks for
- * jobs and by what suspensions and limits keep back, never by waiting.
+ * Decides whether a test broker is idle, and if not, why. It never waits for a quiet period. It looks at the log's records, at which
+ * workers ask for jobs, and at the jobs that suspensions and job type limits hold back ("restraints").
  */
 import type { InProcessBroker, Restraints } from '@millrace/broker/in-process';
 import type { StartedWorkers } from './started-workers.ts';
@@ -10,10 +10,7 @@ import type { DueDate, WaitingJob, Waits } from './waits.ts';
 export interface IdleParts {
   readonly engine: Pick<InProcessBroker, 'settled' | 'demands' | 'restraints'>;
   readonly waits: Waits;
-  /**
-   * Workers of this process. Polls come and go at the broker, so it alone cannot tell who works for
-   * it.
-   */
+  /** The workers in this process. They are asked directly, because the broker does not see a worker between two of its polls. */
   readonly workers: Pick<StartedWorkers, 'asksFor' | 'holds'>;
   readonly nowMs: () => number;
 }
@@ -33,10 +30,7 @@ export function restraintOf(job: WaitingJob, restraints: Restraints): 'suspended
   return job.state === 'waiting' ? restraints.ofJobType(job.tenantId, job.type) : undefined;
 }
 
-/**
- * Why the broker is not idle; empty when nothing moves but by time, people or messages. Jobs of the
- * types in `ignore` may do what they like.
- */
+/** Why the broker is not idle. Empty when only time, people or messages can cause progress. Jobs of the types in `ignore` do not count. */
 export function busyReasons({ engine, waits, workers, nowMs }: IdleParts, ignore: readonly string[] = []): readonly string[] {
   const demands = engine.demands();
   const restraints = engine.restraints();

@@ -52,7 +52,7 @@ export const instanceChecks = {
     const missing = elementIds.filter((id) => !elementsOf(checked, id).some(({ state }) => state === 'active'));
     return missing.length === 0 ? undefined : complain(checked, `to wait at ${quoted(missing)}`);
   },
-  /** One of these elements began at least. For `not`. */
+  /** At least one of these elements has begun. It is mainly useful with `not`. */
   toHaveReached: (checked: Checked, ...elementIds: readonly string[]): Verdict =>
     elementIds.some((id) => elementsOf(checked, id).length > 0) ? undefined : complain(checked, `to have reached ${quoted(elementIds)}`),
   /** The instance's own variables hold at least these. Equality is deep. */

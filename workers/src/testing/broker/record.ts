@@ -54,8 +54,7 @@ export function listOf({ value }: TestRecord, name: string): readonly string[] {
 }
 
 /**
- * Keys exceed what a number holds: members named after keys become digits. Variables are no members
- * and stay as they are.
+ * Converts members whose names end in `Key` or `Keys` to strings, because keys exceed the safe integers. Nested variables are untouched.
  */
 function withTextKeys(value: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const members = Object.entries(value).map(([name, member]) => {

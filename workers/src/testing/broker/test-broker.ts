@@ -32,9 +32,9 @@ export interface TestBrokerOptions {
   readonly history?: boolean;
   /** Longest wait for the broker to be idle wherever none is given; default '10s' of real time. */
   readonly timeout?: TestDuration;
-  /** The codec of its `client`, its `worker` and `toHaveVariables`. Records and histories keep their envelopes. */
+  /** The codec of its `client`, its `worker` and `toHaveVariables`. Records and histories show the variables still encoded. */
   readonly codec?: VariableCodec;
-  /** Has no effect. */
+  /** Has no effect. It is accepted so that older tests still work. */
   readonly edition?: 2027 | undefined;
 }
 
@@ -68,8 +68,8 @@ export interface TestBroker extends AsyncDisposable {
    */
   advance(span: TestDuration, options?: IdleOptions): Promise<void>;
   /**
-   * Waits until nothing moves any more but by jobs nobody asks for, due dates, suspensions, limits, messages and people.
-   * Rejects, with what still moves, when the time-out ends first.
+   * Waits until the broker is idle: all that is left waits for a due date, a message, a person, a suspension, a limit, or a worker that is
+   * not there. Rejects after the timeout, with a list of what is still busy.
    */
   untilIdle(options?: IdleOptions): Promise<void>;
   /**
@@ -96,7 +96,7 @@ export interface TestBroker extends AsyncDisposable {
   instance(processInstanceKey: string): InstanceView;
   /** Assertions on an instance, for any test runner. */
   expectInstance(processInstanceKey: string): InstanceExpectation;
-  /** What was walked of each deployed process; with an id only of that. */
+  /** Which elements and flows of each deployed process were reached. With `processId`, only of that process. */
   coverage(processId?: string): Promise<readonly ProcessCoverage[]>;
   /** Ends broker and client. */
   close(): Promise<void>;
@@ -246,7 +246,7 @@ class InProcessTestBroker implements TestBroker {
       open: async (variables) => {
         const { codec } = this.client;
         if (codec) return codec.openJob([]).open(variables);
-        // Writing reads each member, and one with an envelope throws.
+        // Without a codec, make encoded values fail with a clear error: they become getters that throw, and serializing reads them all.
         stringifyJson(withoutEnvelopes(copyOf(variables), stringifyJson(variables) ?? '', '', 'createTestBroker'));
         return variables;
       },

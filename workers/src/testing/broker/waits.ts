@@ -15,7 +15,7 @@ export interface WaitingJob {
   readonly worker: string;
   /** When its lease or its backoff ends, in milliseconds since 1970; Infinity for neither. */
   readonly dueAtMs: number;
-  /** What keeps it back, whatever workers do. Only the view of an instance has it. */
+  /** The suspension or job type limit that holds it back. Set only on the jobs that assertions about an instance get. */
   readonly restraint?: 'suspended' | 'limited' | undefined;
 }
 
@@ -43,7 +43,7 @@ export interface Waits {
   readonly userTasks: ReadonlyMap<string, OpenUserTask>;
   /** Timers, schedules, ends of backoffs and of leases, ends of buffered messages. */
   dues(): readonly DueDate[];
-  /** Conversations between partitions that are under way. */
+  /** Requests from one partition to another that have not been answered yet. */
   readonly remoteRequests: ReadonlySet<string>;
   apply(record: TestRecord): void;
 }
@@ -159,7 +159,7 @@ function change(jobs: Map<string, WaitingJob>, key: string, changes: Partial<Wai
   if (job) jobs.set(key, { ...job, ...changes });
 }
 
-/** Steps that only another partition's answer ends, and what ends them. */
+/** For each value type, the intents that begin a request to another partition, and those that end it. */
 const hopIntents: Readonly<Record<string, { readonly begin: RegExp; readonly end: RegExp }>> = {
   PROCESS_MESSAGE_SUBSCRIPTION: { begin: /^(CREATING|DELETING)$/, end: /^(CREATED|CORRELATED|DELETED)$/ },
   MESSAGE_SUBSCRIPTION: { begin: /^CORRELATING$/, end: /^(CORRELATED|REJECTED|DELETED)$/ },

@@ -1,4 +1,7 @@
-/** The service for checkpoints and hand-overs as a scripted gateway serves it. */
+/**
+ * The `Attempts` service of the scripted gateway, a fake for tests. It saves a job's checkpoint variables, and accepts the notice that
+ * another program will complete a job (a hand-over). Both calls need the job's current lease token.
+ */
 import type { ServerUnaryCall, sendUnaryData, UntypedServiceImplementation } from '@grpc/grpc-js';
 import type { HandOverJobRequest, SaveCheckpointRequest } from '@millrace/proto/v1/attempts';
 import { type GatewayState, refusal } from './gateway-state.ts';

@@ -1,4 +1,7 @@
-/** The part of Zeebe's gateway that a worker calls. Each RPC behaves as the script says. */
+/**
+ * The calls of Zeebe's gateway that a worker uses, as the scripted gateway serves them. That is a fake for tests: a script says which
+ * faults each RPC has, and every call is logged.
+ */
 import {
   type Metadata,
   type ServerUnaryCall,
@@ -41,21 +44,21 @@ const TOPOLOGY = TopologyResponse.fromPartial({
   gatewayVersion: '8.6.0',
 });
 
-/** What the log notes of the header by which a poll or a push stream asks for lease tokens. */
+/** The log fields for the header by which a poll or a push stream asks for lease tokens. */
 export function attemptRulesOf(metadata: Metadata): { readonly lostLeasesMax?: number } {
   const [max] = metadata.get('millrace-lost-leases-max');
   return max === undefined ? {} : { lostLeasesMax: Number(max) };
 }
 
-/** What the log notes of the lease token of a command. */
+/** The log field for the lease token of a command. */
 export const loggedToken = (leaseToken: string | undefined): { readonly leaseToken?: string } => (leaseToken ? { leaseToken } : {});
 
-/** What the log notes of a failure. */
+/** The log fields for a job failure. */
 export function loggedFailure({ retries, errorMessage, retryBackOff }: FailJobRequest): object {
   return { retries, errorMessage, backoffMs: Number(retryBackOff) };
 }
 
-/** Only a gateway that offers the job stream knows the header. */
+/** Whether the call's jobs get lease tokens. Without the job stream, the gateway imitates Zeebe and ignores the header. */
 const isFenced = ({ script }: GatewayState, metadata: Metadata): boolean =>
   script.jobStream === true && attemptRulesOf(metadata).lostLeasesMax !== undefined;
 

@@ -1,4 +1,6 @@
-/** What the calls of a scripted gateway share. */
+/**
+ * The state that all RPC handlers of a scripted gateway share. That is a fake gateway for tests, whose script says how each RPC behaves.
+ */
 import { status } from '@grpc/grpc-js';
 import type { JobStore } from '../job-store.ts';
 import { behaviorAt, type Rpc, type RpcBehavior, type Script, type ScriptStatus } from './script.ts';

@@ -1,4 +1,7 @@
-/** Our job stream as a scripted gateway serves it. */
+/**
+ * Millrace's bidirectional job stream, as the scripted gateway (a fake for tests) serves it. Each credit from the worker allows one job.
+ * Subscription 0 stands for the pool: credits that several subscriptions share.
+ */
 import { type ServerDuplexStream, status, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   JobsRevoked_Reason,
@@ -111,7 +114,7 @@ export function scriptedRefusal(state: GatewayState, { complete, extendLease }: 
   return behaviour?.kind === 'refuse' ? behaviour.status : undefined;
 }
 
-/** The call as which the log notes an outcome. Giving a job back is none. */
+/** The unary call under which a stream outcome is logged, so that tests can treat both transports alike. A give-back is not logged. */
 export function callOf({ complete, fail, throwError, extendLease, leaseToken }: Outcome): readonly [rpc?: Rpc, request?: object] {
   const token = loggedToken(leaseToken);
   if (complete) return ['CompleteJob', { variables: complete.variables, ...token }];

@@ -1,4 +1,7 @@
-/** The services for journals and progress as a scripted gateway serves them. */
+/**
+ * The services for journals (the records of durable steps) and for progress reports, as the scripted gateway, a fake for tests, serves
+ * them.
+ */
 
 import type { ServerUnaryCall, sendUnaryData, UntypedServiceImplementation } from '@grpc/grpc-js';
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
@@ -29,7 +32,7 @@ class JobJournal implements RecordedJournal {
   readonly #state: GatewayState;
   readonly #memory: MemoryJournal;
   #nowMs = Date.now();
-  /** The token with which the job was parked last. It is valid until the next activation. */
+  /** The lease token with which the job was last parked, that is, released to wait. It stays valid until the next activation. */
   #parkedToken: string | undefined;
 
   constructor(state: GatewayState) {

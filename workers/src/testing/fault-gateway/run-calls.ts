@@ -1,12 +1,15 @@
-/** The calls of a run handle, for the runs of a script. */
+/**
+ * Canned responses for the calls of a client's run handle (result, retry, cancel), for conformance tests. The script lists one state for
+ * each enqueued job ("run"), and the run's key is its position in that list, from 1.
+ */
 import { type handleUnaryCall, status, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type GetResultRequest, GetResultResponse, ResultIncident, ResultState } from '@millrace/proto/v1/jobs';
 import * as wire from '@millrace/proto/v1/runs';
 import type { Script } from './script.ts';
 
-/** More than the attempts of one call. */
+/** How many calls for the run `away` fail with UNAVAILABLE. It exceeds the client's retries of one call, so the handle must ask again. */
 const OUTAGE_CALLS = 8;
-/** The longest time for which a call for an open run is held, ms. */
+/** The longest time for which a request for the result of a running run is held open, in milliseconds. */
 const HOLD_MS_MAX = 100;
 const BULK_PAGES = 3;
 const NOT_FOUND = { code: status.NOT_FOUND, details: 'no such run' };

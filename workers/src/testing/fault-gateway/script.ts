@@ -1,4 +1,4 @@
-/** What a scripted gateway is told to do: a behavior for each RPC, in phases. */
+/** The script of the fake gateway for fault tests: a behavior for each RPC, in timed phases. */
 import type { StepAnswers } from '../memory-journal.ts';
 
 /** RPCs a script can speak about. */
@@ -38,7 +38,7 @@ export type RpcBehavior =
   /** Ends streams so long after they were opened, in milliseconds. */
   | { readonly kind: 'end-streams'; readonly afterMs: number; readonly status: ScriptStatus | 'OK' };
 
-/** Behaviours from a moment on; what is not named serves. */
+/** The behaviours from a moment on. RPCs that are not listed are served normally. */
 export interface Phase {
   /** When it begins, in milliseconds after the gateway's start; default 0. */
   readonly atMs?: number;

@@ -4,7 +4,7 @@ import { behaviorNow, type GatewayState, refusal } from './gateway-state.ts';
 import type { RpcBehavior, ScriptStatus } from './script.ts';
 import type { WireCall } from './wire-log.ts';
 
-/** The faults that each stream knows besides a refusal. A poll delays its answer itself. */
+/** The faults that apply to each streaming call, besides a refusal. The fault `late` is handled by the poll's own handler. */
 const FAULTS: Readonly<Record<'ActivateJobs' | 'StreamActivatedJobs' | 'Work', readonly RpcBehavior['kind'][]>> = {
   ActivateJobs: ['silent', 'empty'],
   StreamActivatedJobs: ['end-streams'],

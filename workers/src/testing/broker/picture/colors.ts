@@ -12,7 +12,7 @@ const plain: Colors = { name: 'plain', fill: '#ffffff', line: '#24292f' };
 const walked: Colors = { name: 'walked', fill: '#dcf5e3', line: '#1a7f37' };
 /** Grey, not red: green and red are one colour to many eyes. */
 const missed: Colors = { name: 'missed', fill: '#f3f4f6', line: '#8a8f98' };
-/** Pools, lanes, artifacts and associations: what is no part of a run. */
+/** For pools, lanes, artifacts and associations, which are never executed. */
 const aside: Colors = { name: 'aside', fill: 'none', line: '#57606a' };
 
 /** The colours of an element. */

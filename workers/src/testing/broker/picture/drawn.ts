@@ -43,9 +43,7 @@ export interface DrawnElement {
   readonly count?: number | undefined;
   /** Events: what is waited for or raised, as records name it, such as TIMER. Absent: nothing. */
   readonly eventType?: string | undefined;
-  /**
-   * Boundary events and starts of event sub-processes: false when the rest goes on. Default true.
-   */
+  /** For boundary events and start events of event sub-processes: false if non-interrupting. Default true. */
   readonly interrupting?: boolean | undefined;
   /** Activities: how they are repeated. */
   readonly loop?: 'parallel' | 'sequential' | undefined;

@@ -5,16 +5,14 @@ import type { Bounds, Point } from './drawn.ts';
 const LINE_CHARACTERS_MAX = 16;
 /** Height of a line, in the drawing's unit. */
 const LINE_HEIGHT = 14;
-/**
- * About the width of a wide sans-serif character of 12 units: fonts differ, so it is not stingy.
- */
+/** The estimated width of a sans-serif character at size 12. It is generous, because fonts differ. */
 const CHARACTER_WIDTH = 7;
 const GAP = 4;
 
 /** A name in its place. */
 export interface Label {
   readonly lines: readonly string[];
-  /** About: fonts differ. */
+  /** An estimate, because fonts differ. */
   readonly bounds: Bounds;
   /** The side that stays in place when the font is wider. */
   readonly anchor: Anchor;
@@ -35,7 +33,7 @@ export function labelAtTop({ x, y, width }: Bounds, name: string): Label {
   return { lines: [name], bounds: { x: x + (width - size.width) / 2, y: y + GAP, ...size }, anchor: 'middle' };
 }
 
-/** What a name should stand off. */
+/** The lines and shapes that a label should not overlap. */
 export interface Obstacles {
   readonly lines: readonly (readonly Point[])[];
   readonly shapes: readonly Bounds[];
