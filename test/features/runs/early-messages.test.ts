@@ -138,7 +138,7 @@ describe('a retry', () => {
       const { key } = await client.enqueue(type, { id: 'a', ...variables }, options);
       await pay(client, 'a', { variables: { amount: 12 } });
       await broker.advance('5m');
-      return async (how: Parameters<typeof client.runs.retry>[1] = {}, ...stillFailing: string[]) => {
+      return async (how: { fromStep?: string; ifState?: 'completed'; input?: { id: string } } = {}, ...stillFailing: string[]) => {
         failing.clear();
         for (const name of stillFailing) failing.add(name);
         await client.runs.retry(key, how);

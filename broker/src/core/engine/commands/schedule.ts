@@ -120,9 +120,13 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
   if (hasOtherTimes) draft.followOtherTimes(old);
   draft.progress.changedAtMs = p.nowMs;
   draft.save();
-  // An answer shows the defaults of unset options, so passing it back changes nothing that the caller sees.
-  const shown = old && { ...old, jobOptions: { ...old.jobOptions, unsetOptions: settings.jobOptions.unsetOptions } };
-  return answer(p, draft.key, { isChanged: shown === undefined || !isSame(shown, settings) });
+  return answer(p, draft.key, { isChanged: looksChanged(old, settings) });
+}
+
+/** An answer shows the defaults of unset options, so passing it back changes nothing that the caller sees. */
+function looksChanged(old: ScheduleSettings | undefined, settings: ScheduleSettings): boolean {
+  const { unsetOptions } = settings.jobOptions;
+  return old === undefined || !isSame({ ...old, jobOptions: { ...old.jobOptions, unsetOptions } }, settings);
 }
 
 /** The order of the variables does not count, because the maps of some languages have none. */
