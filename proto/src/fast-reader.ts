@@ -1,6 +1,6 @@
 /**
- * Decodes generated messages with less garbage than the stock reader. The items of a batch repeat most of their short strings,
- * such as job type, process id and tenant, and here they share them.
+ * Decodes protobuf messages with fewer allocations than the stock reader. The items of a batch repeat most of their short strings, such as
+ * job type, process id and tenant, so a small cache lets them share one string object.
  */
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 

@@ -89,7 +89,7 @@ function varintBytes(value: number): number {
   return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x20_0000 ? 3 : value < 0x1000_0000 ? 4 : 5;
 }
 
-/** Writes the length of all from `start` on into the `gap` bytes before it. The content moves if they are too few. */
+/** Writes the length of the bytes from `start` on into the `gap` bytes that were left before them. If the gap is too small, they move. */
 function prefixLength(start: number, gap: number): void {
   const length = end - start;
   const missing = varintBytes(length) - gap;

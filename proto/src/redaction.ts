@@ -1,24 +1,32 @@
-/** Finds credentials in logs and errors by their usual names and forms. Texts come from outside, so each pattern must take linear time. */
+/**
+ * Finds and redacts credentials in log lines and errors, by their usual names and forms. The input is untrusted, so each pattern must run
+ * in linear time.
+ */
 
 /** What stands in place of a credential. */
 export const REDACTED = '[redacted]';
 
 /** UTF-16 units of a text that are searched and returned: far more than the broker keeps. */
 const SEARCHED_LENGTH_MAX = 100_000;
-/** Matches a name in snake case. `tokens` is mostly a count, and a plain `key` an id. */
+/** Matches the snake-case name of a credential. It skips `tokens`, which is usually a count, and a plain `key`, which is usually an id. */
 const CREDENTIAL_NAME =
   /token(?!s|_count)|secret|passw(?:or)?d|passphrase|credential|authori[sz]ation|cookie|session_?id|(?:api|access|private|signing|encryption|hmac|master|ssh)_?key|(?:^|_)(?:auth|auth_?header|bearer|jwt|pwd|otp|pin|cvv|cvc)$/;
-/** With a number, it counts the passes of a loop. */
+/** A name such as `db_pass` is a password, unless its value is a number: then it probably counts the passes of a loop. */
 const PASS_NAME = /(?:^|_)pass$/;
 /** The value of an Authorization header, and a URL with a password. */
 const CREDENTIAL_VALUE = /^(?:Bearer \S+|Basic [\w+/=]{16,})$|^[\w+]+:\/\/[^\s/:@]*:[^\s/@]+@/i;
-/** Digits before a query are a port. Oracle writes `user/password@host`. */
+/** A password in a URL. Digits followed by `?` or `,` are a port instead. Oracle's JDBC URLs have the form `user/password@host`. */
 const URL_PASSWORD = /(:\/\/[^\s/:"]*:(?!\d+[?,]))[^\s/"]+(?=@)|(jdbc:oracle:\w+:\w+\/)[^\s/@]+(?=@)/gi;
-/** A short word after "bearer" is prose. */
+/** A bearer token. A short word without digits after "bearer" is ordinary prose, and is left alone. */
 const BEARER_TOKEN = /\b(bearer +)(?=[a-z._-]*\d|[\w.~+/-]{20})[\w.~+/=-]+/gi;
-/** The first alternative skips the content of a sealed text, whose Base64 may end in what looks like a pair, such as `aPin=`. */
+/**
+ * The start of a `name=value` or `name: value` pair. The first alternative skips the Base64 `data` of an encrypted value, whose end may
+ * look like a pair, such as `aPin=`.
+ */
 const PAIR_START = /"data": ?"[A-Za-z\d+/]*=*"|(?<![\w-])([\w-]+)((?:\\*["'])? *(?:=>|=|:) *)/g;
-/** Names that count before a colon without quotes. Others are prose there, as in "invalid token: expired". */
+/**
+ * The names for which an unquoted value after a colon is redacted. With other names it is probably prose, as in "invalid token: expired".
+ */
 const HEADER_NAME = /^(?:authorization|cookie|password)$|[_-]|api_?key|.(?:token|secret|password|header)$/i;
 const QUOTED_VALUE = /^(?:"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|\\".*?(?:(?<!\\)\\"|$)|\[[^\]]*\]?|\{[^}]*\}?)/s;
 const PLAIN_VALUE = /^(?:(?:bearer|basic|token|apikey|negotiate|bot) +)?[^\s&;"]+/i;

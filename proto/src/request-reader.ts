@@ -15,7 +15,7 @@ class CountingReader extends BinaryReader {
   #depth = 0;
   #messages = 0;
 
-  /** The decoders of ts-proto raise this number at the start of each message. */
+  /** The decoders of ts-proto increment this property at the start of each message, so its setter can count the messages. */
   get __tsProtoDecodeDepth(): number {
     return this.#depth;
   }

@@ -82,7 +82,7 @@ export interface Client
   readonly addresses: readonly string[];
   /** Tenant of requests that name none; '' is the default tenant of the cluster. */
   readonly tenantId: string;
-  /** The option `codec`. A worker with this client uses it, too. */
+  /** The option `codec`, which encrypts and offloads variables. A worker with this client uses it too. */
   readonly codec: VariableCodec | undefined;
   /**
    * Every call of the contract for applications, under the name of its RPC, as the clients in all languages have it. Other gateways
@@ -106,13 +106,13 @@ export interface Client
    */
   erase(request: ErasureRequest): Promise<Erasure>;
   /**
-   * Finds the codec's objects that running work refers to, or has referred to `within` the past time. Each partition reads its
-   * whole state for it. Millrace only. It never gives a part: PERMISSION_DENIED unless the caller may read everything,
-   * FAILED_PRECONDITION without all clusters of a fleet, and UNAVAILABLE without all partitions.
+   * Finds the values that the codec has offloaded to an object store and that running work refers to, or has referred to `within` the given
+   * time. Each partition reads its whole state for this. Millrace only. It never returns a partial result: PERMISSION_DENIED unless the
+   * caller may read everything, FAILED_PRECONDITION if a cluster of the fleet is missing, and UNAVAILABLE if a partition is.
    */
   referencedObjects(within: Duration): Promise<ReferencedObjects>;
   /**
-   * The random text that tells this cluster, or a proxy's fleet, from all others; undefined until it has one. A restore keeps the part
+   * The random id of this cluster, or of the fleet of clusters behind a proxy; undefined until it has one. A restore keeps the part
    * before the first hyphen. Millrace only.
    */
   clusterIdentity(): Promise<string | undefined>;
@@ -127,8 +127,8 @@ export interface Client
    */
   with(defaults: CallOptions): Client;
   /**
-   * Opens a stream that brings jobs against credits and takes outcomes in batches. Millrace only: with
-   * other gateways the first `subscribe` rejects with UNIMPLEMENTED. Rejects with UNAVAILABLE when no
+   * Opens a bidirectional stream that delivers one job for each credit that the program grants, and takes outcomes in batches. Millrace
+   * only: with other gateways the first `subscribe` rejects with UNIMPLEMENTED. Rejects with UNAVAILABLE when no
    * gateway is there.
    *
    * @example

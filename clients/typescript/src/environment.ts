@@ -78,7 +78,7 @@ function oauthFrom(env: Environment): AuthOptions | undefined {
   const clientId = firstSet(env, 'MILLRACE_CLIENT_ID', 'ZEEBE_CLIENT_ID', 'CAMUNDA_CLIENT_ID');
   const clientSecret = firstSet(env, 'MILLRACE_CLIENT_SECRET', 'ZEEBE_CLIENT_SECRET', 'CAMUNDA_CLIENT_SECRET');
   if (url === undefined || clientId === undefined || clientSecret === undefined) return undefined;
-  // Camunda's JavaScript clients send this one, and an environment that is written for them relies on it.
+  // Camunda's JavaScript clients send this audience by default, and environments written for them rely on it.
   const defaultAudience = firstSet(env, 'MILLRACE_OAUTH_URL') === undefined ? 'zeebe.camunda.io' : undefined;
   return {
     kind: 'oauth',
@@ -108,8 +108,7 @@ function tlsFrom(env: Environment, auth: AuthOptions | undefined): boolean | Tls
   const wanted = secure ?? (insecure === undefined ? undefined : !insecure);
   if (wanted === false) return false;
   if (certificates !== undefined) return certificates;
-  // Tokens are for remote clusters: without a word to the contrary they do not travel in plain
-  // text.
+  // OAuth implies TLS unless it is turned off explicitly, so that tokens are not sent in plain text.
   return wanted ?? (auth?.kind === 'oauth' ? true : undefined);
 }
 

@@ -1,10 +1,13 @@
-/** The format of what this SDK stores, and the option that once selected it. */
+/** The version numbers of the data that this SDK stores in the broker, and the check of the obsolete option `edition`. */
 import { invalidArgument } from './errors/errors.ts';
 
-/** Names the format of runs, journals and outbox rows, in their field `edition`. Older data has the format 0. */
+/** The current format of enqueued jobs, step journals and outbox rows, sent in their field `edition`. Earlier releases wrote format 0. */
 export const FORMAT = 2027;
 
-/** The key of an option of `enqueue`. With 0, the job has that format, its rules for `after` and `debounce`, and by default an incident. */
+/**
+ * An internal option of `enqueue`. With the value 0, the job is written in format 0 and keeps that format's behaviour: the earlier rules
+ * for `ifExists: 'after'` and `debounce`, and an incident by default after the last attempt.
+ */
 export const FORMAT_OF_JOB: unique symbol = Symbol.for('millrace.formatOfJob');
 
 /** The option `edition` has no effect. Throws MillraceError INVALID_ARGUMENT for another value than 2027. */
@@ -13,5 +16,7 @@ export function checkEdition(option: unknown): void {
     throw invalidArgument(`Expected edition to be ${FORMAT}, but got ${JSON.stringify(option)}. Remove the option, which has no effect`);
 }
 
-/** The format that a call with an undo names in its place, so that a broker which would ignore the undo refuses the call. */
+/**
+ * Sent instead of {@link FORMAT} with a `ctx.call` that has an undo. An older broker, which would ignore the undo, then refuses the call.
+ */
 export const FORMAT_OF_CALL_WITH_UNDO = 2028;

@@ -23,8 +23,8 @@ export interface RetryOptions {
   /** No attempt begins later than this after the first one. Default: 60 s. */
   readonly budget?: Duration | undefined;
   /**
-   * The same for a command that was not sent because no gateway was reached. Such attempts do not
-   * count for `attempts`. Default: the deadline of the command.
+   * The budget for a command that was never sent because no gateway was reached. Such attempts do not count for `attempts`. Default: the
+   * deadline of the command.
    */
   readonly unsentBudget?: Duration | undefined;
 }
@@ -73,7 +73,7 @@ export interface ClientOptions {
   readonly headers?: Headers | undefined;
   /** Functions that wrap every command; the first is the outermost one. Default: none. */
   readonly interceptors?: readonly Interceptor[] | undefined;
-  /** Seals and offloads variables: `createCodec` of `@millrace/codec`. Default: none. */
+  /** Encrypts variables, and moves large ones to an object store. Create it with `createCodec` of `@millrace/codec`. Default: none. */
   readonly codec?: VariableCodec | undefined;
   /** How failed commands are repeated; false: never. Default: see RetryOptions. */
   readonly retry?: RetryOptions | false | undefined;
@@ -96,7 +96,7 @@ export interface ClientOptions {
   readonly messageBytesMax?: number | undefined;
   /** Tenant of requests that name none. Default: the default tenant of the cluster. */
   readonly tenantId?: string | undefined;
-  /** Has no effect. */
+  /** Has no effect. It is accepted so that older programs still work. */
   readonly edition?: 2027 | undefined;
   /** Name of the program in the user agent of its calls. Default: 'millrace-client'. */
   readonly userAgent?: string | undefined;

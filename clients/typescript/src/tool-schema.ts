@@ -1,4 +1,8 @@
-/** Describes the uses of `fromAi` in a diagram as the arguments of a tool. One schema that a provider refuses fails its whole request. */
+/**
+ * Builds the JSON Schema of an LLM tool's arguments from the calls of the FEEL function `fromAi` in a BPMN diagram, each of which marks a
+ * value that the LLM must supply. It adapts names and types to what the providers accept, because one refused schema fails the whole
+ * request.
+ */
 
 /** A use of `fromAi`, as the variable `adHocSubProcessElements` lists it. */
 export interface ToolParameter {
@@ -10,7 +14,7 @@ export interface ToolParameter {
   readonly options?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** What a model is told to send, and how that maps back to the diagram. */
+/** The schema that the LLM gets, and how its argument names map back to the diagram. */
 export interface ToolArguments {
   /** A JSON Schema of an object without further members. */
   readonly schema: Readonly<Record<string, unknown>> & {

@@ -1,4 +1,7 @@
-/** Backups of a cluster that has an archive. */
+/**
+ * The client's command for taking a backup. It needs a cluster with an archive: a folder or S3 store to which the brokers continuously copy
+ * their logs. A "base" is a full copy of one partition in that archive.
+ */
 import { AdminService, type ArchiveHealth as WireArchiveHealth } from '@millrace/proto/v1/admin';
 import type { Transport } from '../calls/transport.ts';
 import type { CallOptions } from '../options.ts';

@@ -22,8 +22,8 @@ export interface ReplicaPlace {
 /** The replica that a broker loses. */
 export interface ReplicaRemoval extends ReplicaPlace {
   /**
-   * Number of replicas with a vote that must stay; otherwise FAILED_PRECONDITION. So two changes at the same time do
-   * not remove more than each of them wants. Default: any number.
+   * The fewest voting replicas that must remain; otherwise FAILED_PRECONDITION. It keeps two concurrent removals from together removing too
+   * many. Default: no minimum.
    */
   readonly stayingMin?: number;
 }
@@ -107,7 +107,7 @@ export interface ClusterCommands {
   removeReplica(request: ReplicaRemoval, options?: CallOptions): Promise<void>;
   /**
    * Adds partitions while the broker or the cluster works, and resolves with them when clients can use
-   * them. The result is empty when there were so many before. DEADLINE_EXCEEDED means that it takes longer
+   * them. The result is empty when the cluster already had that many. DEADLINE_EXCEEDED means that it takes longer
    * than a minute and goes on: repeat it to wait. Millrace only.
    *
    * @example
@@ -125,8 +125,9 @@ export interface ClusterCommands {
    */
   balanceReplicas(request?: BalanceRequest, options?: CallOptions): Batches<BalanceProgress>;
   /**
-   * Ends a rolling upgrade by raising the feature level. Afterwards no broker can go back to a release without that
-   * level. FAILED_PRECONDITION when a broker does not answer, or a member does not support it. Millrace only.
+   * Ends a rolling upgrade by raising the feature level, which decides what records and formats the cluster may write. Afterwards no broker
+   * can go back to a release without that level. FAILED_PRECONDITION when a broker does not answer, or a member does not support it.
+   * Millrace only.
    *
    * @example
    * const { level } = await client.finalizeUpgrade();

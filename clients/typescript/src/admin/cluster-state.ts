@@ -77,7 +77,7 @@ export interface ClusterState {
     readonly clockProblem?: string;
     /** Its zone; '' when it has none. */
     readonly zone?: string;
-    /** Whether it leads only until another broker can. */
+    /** Whether it is a witness: a broker that stores and votes, but leads only until another broker can. */
     readonly isWitness?: boolean;
   }[];
   /** Zones whose loss would stop partitions. */
@@ -88,23 +88,23 @@ export interface ClusterState {
     /** Whether `millrace admin balance` ends the risk. If not, the cluster needs more zones or brokers. */
     readonly isAvoidable: boolean;
   }[];
-  /** Messages that move to partitions that were added. Undefined if there are none. */
+  /** The progress of redistributing buffered messages after partitions were added. Undefined if none are moving. */
   readonly messageMove: MessageMove | undefined;
-  /** The archive of each partition. Empty if no broker has one. */
+  /** The state of each partition's continuous backup (archive). Empty if no broker has one. */
   readonly archive?: readonly ArchiveHealth[];
-  /** The feature level in force. */
+  /** The feature level in force, which decides what records and formats the cluster may write. */
   readonly featureLevel?: number;
   /** The software of all brokers and gateways. */
   readonly builds?: readonly MemberBuild[];
 }
 
-/** The way of messages to partitions that were added. */
+/** The progress of moving buffered messages to the partitions that were added. */
 export interface MessageMove {
   /** Number of partitions that have messages afterwards. */
   readonly partitionCount: number;
   /** How many partitions had messages before. */
   readonly senders: number;
-  /** How many of these have sent away what moves. 0 for up to an hour if the last move was not long ago. */
+  /** How many of those senders have finished. It can stay 0 for up to an hour if the previous move was recent. */
   readonly done: number;
 }
 

@@ -1,4 +1,7 @@
-/** The list of the clusters that stand behind a proxy. */
+/**
+ * Commands that manage a fleet: several clusters that share their deployments, and that clients reach through a proxy. One cluster, the
+ * "home", decides about deployments and changes to the list of clusters.
+ */
 import { type ClusterEntry, type ClusterReport, ClusterState, FleetService, type ListClustersResponse } from '@millrace/proto/v1/fleet';
 import type { Transport } from '../calls/transport.ts';
 import { invalidArgument } from '../errors/errors.ts';
@@ -28,7 +31,10 @@ export interface FleetCluster {
   /** '' if it has none. */
   readonly site: string;
   readonly weight: number;
-  /** Only an active cluster gets new instances. A joining one waits for the deployments. Nobody waits for a lost one. */
+  /**
+   * Only an active cluster gets new instances. A joining one is still receiving the deployments, and a draining one finishes its running
+   * instances. A lost one has been given up, so the others no longer wait for it.
+   */
   readonly state: 'joining' | 'active' | 'draining' | 'lost';
   /** It speaks only Zeebe's protocol, so it has no report. */
   readonly foreign: boolean;
@@ -91,14 +97,14 @@ export interface ClusterRequest {
 
 /** Options of a change that can lose or repeat work. */
 export interface RiskyChangeOptions extends CallOptions {
-  /** Is told of the risks after the change has succeeded, if it has any. Brokers log the same text. */
+  /** Called with a description of the risks, if there are any, after the change has succeeded. Brokers log the same text. */
   readonly onWarning?: ((warning: string) => void) | undefined;
 }
 
 /**
- * They work with a proxy, and with any broker of a fleet. Millrace only. Changes need the permission `administer` and the
- * home, and can be repeated. They reject with NOT_FOUND for a cluster that is not in the list, with FAILED_PRECONDITION
- * when the change is not possible, and with UNAVAILABLE when a cluster that they need does not answer.
+ * Fleet commands, for a proxy or any broker of a fleet. Millrace only. Changes need the permission `administer` and a reachable home
+ * cluster, and are safe to repeat. They reject with NOT_FOUND for a cluster that is not in the list, with FAILED_PRECONDITION when the
+ * change is not possible, and with UNAVAILABLE when a cluster that they need does not answer.
  */
 export interface FleetCommands {
   /**
@@ -124,7 +130,7 @@ export interface FleetCommands {
    */
   addCluster(request: AddClusterRequest, options?: RiskyChangeOptions): Promise<Pick<FleetCluster, 'clusterId' | 'state' | 'foreign'>>;
   /**
-   * Changes the share of new instances that a cluster gets. With 0 it still gets those whose ids it owns.
+   * Changes the share of new instances that a cluster gets. With 0 it still gets the instances whose ids are routed to it.
    *
    * @example
    * await client.setClusterWeight({ clusterId: 1, weight: 300 });
@@ -249,7 +255,7 @@ function fleetFromWire({ list, reports, health, fromProxy }: ListClustersRespons
   const clusters = (list?.clusters ?? []).map((entry): FleetCluster => {
     const isOwn = ({ clusterId }: ClusterRequest): boolean => clusterId === entry.id;
     const [seen, report] = [health.find(isOwn), reports.find(isOwn)];
-    // That a cluster does not answer is said once.
+    // Skip what other clusters say about an unreachable one, because its own health entry already reports that.
     const told = others.filter((problem) => isOwn(problem) && (seen?.reachable !== false || problem.reason === 'SCHEDULES_ABSENT'));
     return {
       clusterId: entry.id,

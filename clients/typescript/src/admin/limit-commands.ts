@@ -27,7 +27,7 @@ export interface JobLimit {
   readonly perCluster?: boolean | undefined;
 }
 
-/** A limit, and the jobs that it holds for. */
+/** A limit, with counts of the jobs that it applies to. */
 export interface JobLimitUse extends JobLimit {
   /** Jobs that are activated. */
   readonly running: number;
@@ -60,8 +60,8 @@ export interface LimitCommands {
    */
   removeJobLimit(request: { readonly type: string }, options?: CallOptions): Promise<{ readonly removed: boolean }>;
   /**
-   * Like `setJobLimit`, for all runs in a queue together. A job type with a limit of its own counts only for that. Lists show it
-   * with the type `millrace:queue:<name>`.
+   * Like `setJobLimit`, for all enqueued jobs (runs) in a named queue together. A job type with a limit of its own counts only for that.
+   * Lists show it with the type `millrace:queue:<name>`.
    *
    * @example
    * await client.setQueueLimit({ queue: 'library', concurrency: 5 });

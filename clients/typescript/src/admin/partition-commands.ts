@@ -6,7 +6,7 @@ import { keyFromWire, type ProcessInstanceKey } from '../values/keys.ts';
 
 /** Which partitions to remove. */
 export interface RemovePartitionsRequest {
-  /** How many stay. The present number calls a removal off. */
+  /** The number of partitions that remain. Passing the current number cancels a removal. */
   readonly partitionCount: number;
   /** Changes nothing, and returns what would have to move. Default false. */
   readonly dryRun?: boolean | undefined;

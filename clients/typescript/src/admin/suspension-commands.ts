@@ -48,7 +48,7 @@ export interface ListSuspensionsRequest {
 /** What was suspended, when, by whom and why. */
 export interface Suspension {
   readonly kind: 'instance' | 'process' | 'jobType';
-  /** The job type, or the id of the process, also of an instance. */
+  /** The job type or the process id. For an instance, the id of its process. */
   readonly name: string;
   /** Only of an instance. */
   readonly processInstanceKey: ProcessInstanceKey | undefined;
@@ -77,8 +77,8 @@ export interface SuspensionCommands {
    */
   suspend(request: SuspendRequest, options?: CallOptions): Promise<SuspensionChange>;
   /**
-   * Ends a suspension. What was kept takes effect in its order, shortly after the answer. FAILED_PRECONDITION for an
-   * instance without a suspension of its own.
+   * Ends a suspension. The timers, messages and outcomes that were held back take effect in order, shortly after the response.
+   * FAILED_PRECONDITION for an instance without a suspension of its own.
    *
    * @example
    * await client.resume({ jobType: 'charge-card' });

@@ -1,4 +1,7 @@
-/** The builds of a cluster during a rolling upgrade, and the request that ends it. */
+/**
+ * Types for rolling upgrades. A cluster's feature level decides which records and formats it may write. Once every member runs the new
+ * build, finalizing the upgrade raises the level.
+ */
 
 /** The software of a broker, or of a gateway that runs alone. */
 export interface MemberBuild {

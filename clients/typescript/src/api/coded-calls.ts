@@ -1,11 +1,16 @@
-/** Passes the variables of generated calls through a codec, wherever the contract has them. */
+/**
+ * Applies the payload codec, which encrypts and offloads values, to the generated calls of `client.api`. It encodes every variables field
+ * of a request and decodes those of the response, finding them by the generated message tables.
+ */
 import { mapField } from './messages.ts';
 import type { Members, MessageShape, Open, Send } from './shapes.ts';
 import { VALUES } from './values.ts';
 
 /** What `@millrace/codec` gives to `client.api`. */
 export interface ApiCodec {
-  /** Copies the variables at once, and returns the function that encodes them. `around` has the fields near them in the request. */
+  /**
+   * Copies the variables at once, and returns a function that encodes the copy. `around` holds nearby request fields, such as the tenant.
+   */
   prepare(variables: object, around: Readonly<Record<string, unknown>>): () => Promise<object>;
   open(variables: object): Promise<object>;
 }
@@ -14,7 +19,7 @@ type Write = () => Promise<void>;
 
 export function coded(send: Send, codec: ApiCodec): Send {
   return async (call, request, given) => {
-    // A caller may change its objects as soon as it has the promise.
+    // Copy everything before the first await, because the caller may change its objects as soon as it has the promise.
     const writes: Write[] = [];
     const [copy, options] = [prepare(call.request, request as Members, {}, codec, writes), { ...given }];
     for (const write of writes) await write();
@@ -24,7 +29,7 @@ export function coded(send: Send, codec: ApiCodec): Send {
   };
 }
 
-/** The requests of streams have no variables. */
+/** Decodes the responses of a stream. Stream requests have no variables to encode. */
 export function codedStream(plain: Open, codec: ApiCodec): Open {
   return async function* (call, request, options) {
     for await (const response of plain(call, request, options)) {
@@ -37,7 +42,7 @@ export function codedStream(plain: Open, codec: ApiCodec): Open {
 function prepare(shape: MessageShape, message: Members, outer: Members, codec: ApiCodec, writes: Write[]): Members {
   const fields = Object.entries(shape).filter(([name]) => message[name] !== undefined);
   const copy: Members = Object.fromEntries(fields.map(([name]) => [name, message[name]]));
-  // The tenant and the id of a run are in a message beside its data.
+  // Include the fields of sibling messages, because requests about a run keep its tenant and id in one.
   const parts = fields.filter(([, field]) => field.message && !field.isList).map(([name]) => message[name]);
   const around = Object.assign({}, outer, ...parts, copy) as Members;
   for (const [name, field] of fields) {
@@ -53,7 +58,10 @@ function prepare(shape: MessageShape, message: Members, outer: Members, codec: A
   return copy;
 }
 
-/** A command has succeeded even if its response has values of a deleted subject: only reading these throws. */
+/**
+ * Decodes a response in place. A field that cannot be decoded, as when its encryption key was deleted, becomes a getter that throws. The
+ * call itself must not fail, because the command has succeeded.
+ */
 async function open(shape: MessageShape, message: Members, codec: ApiCodec): Promise<void> {
   for (const [name, field] of Object.entries(shape)) {
     const value = message[name];

@@ -1,4 +1,4 @@
-/** Puts the generated calls on top of a transport. */
+/** Builds `client.api`: one method for each RPC, generated from the .proto files, on top of a transport. */
 import { randomUUID } from 'node:crypto';
 import type { Transport } from '../calls/transport.ts';
 import { checkConditions } from '../values/conditions.ts';
@@ -39,12 +39,15 @@ export function createApi(transport: Transport, codec?: ApiCodec): ClientApi {
   return Object.assign(calls, { withCodec: (other: ApiCodec) => createApi(transport, other) });
 }
 
-/** The calls for the client's other methods, which check their own requests and are wrapped by a codec as a whole. */
+/** The same calls without checks or codec, for the client's hand-written methods. Those check their requests and are wrapped separately. */
 export function createUncheckedApi(transport: Transport): Api {
   return apiOver(sendOver(transport), openOver(transport));
 }
 
-/** An empty id of the caller stays, and turns the retries off. */
+/**
+ * Gives a request, or each item of a batch, a random request id, so that retries are deduplicated. An id from the caller is kept, even an
+ * empty one, which turns retries off.
+ */
 function fillRequestIds(message: Members, given: Members | undefined, batch?: string): void {
   if (batch === undefined) message['requestId'] = given?.['requestId'] ?? randomUUID();
   else

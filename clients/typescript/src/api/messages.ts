@@ -1,10 +1,14 @@
-/** Checks and converts the messages of generated calls by their tables. */
+/**
+ * Validates the messages of `client.api`, and converts them to and from their wire form, driven by tables generated from the .proto files.
+ */
 import { invalidArgument } from '../errors/errors.ts';
 import { checkNames } from '../values/known-names.ts';
 import type { CallShape, FieldShape, Members, MessageShape } from './shapes.ts';
 import { VALUES } from './values.ts';
 
-/** Throws INVALID_ARGUMENT for a field that is unknown, missing or of another type, because a lost condition would select too much. */
+/**
+ * Throws INVALID_ARGUMENT for a field that is unknown, missing or of the wrong type. Ignoring a misspelled filter would select too much.
+ */
 export function checkMessage(shape: MessageShape, given: unknown, path: string): void {
   if (typeof given !== 'object' || given === null || Array.isArray(given)) throw misfit(path, 'an object', given);
   checkNames(`fields of '${path}'`, given, shape);
@@ -24,7 +28,7 @@ function checkValue(field: FieldShape, value: unknown, path: string): void {
 }
 
 function misfit(path: string, expected: string, value: unknown): Error {
-  // A text may be confidential.
+  // Never quote a string, because it may be confidential.
   const got =
     value === null || typeof value === 'number' ? String(value) : Array.isArray(value) ? 'a list' : `a value of type ${typeof value}`;
   return invalidArgument(`Expected '${path}' to be ${expected}, but got ${got}`);
@@ -32,7 +36,7 @@ function misfit(path: string, expected: string, value: unknown): Error {
 
 const fieldLists = new Map<MessageShape, readonly (readonly [string, FieldShape])[]>();
 
-/** Each completion of a job comes here, so the list is made once. */
+/** Cached, because this runs for every job completion. */
 function fieldsOf(shape: MessageShape): readonly (readonly [string, FieldShape])[] {
   let fields = fieldLists.get(shape);
   if (fields === undefined) fieldLists.set(shape, (fields = Object.entries(shape)));
@@ -52,7 +56,7 @@ export function messageToWire(shape: MessageShape, given: Members, tenantId: str
   return message;
 }
 
-/** For these, null is a value or a mistake. For all others, the methods beside `api` take it as left out. */
+/** For these types, null is a real value or an error. For all others, the client's hand-written methods treat null as absent. */
 const NULL_IS_GIVEN: ReadonlySet<unknown> = new Set([VALUES.json, VALUES.variables, VALUES.key]);
 
 function defaultOf(field: FieldShape, siblings: Members, tenantId: string): unknown {

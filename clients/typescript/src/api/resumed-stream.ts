@@ -1,4 +1,7 @@
-/** Reads a generated stream, and opens it again behind its last response when it breaks: docs/reference/following-runs.md. */
+/**
+ * Reads a server stream of `client.api`. When it breaks, it is reopened with the cursor of the last response, so the caller sees one
+ * continuous stream. See docs/reference/following-runs.md.
+ */
 import { setTimeout } from 'node:timers/promises';
 import { exponentialBackoffMs } from '../calls/backoff.ts';
 import { iterateStream } from '../calls/iterate-stream.ts';
@@ -8,10 +11,10 @@ import type { CallOptions } from '../options.ts';
 import type { CallShape, Members } from './shapes.ts';
 
 const PAUSES = { firstMs: 50, maxMs: 2_000 };
-/** How long it tries before its first response, and after a break. Milliseconds. */
+/** How long to keep retrying before the first response, and (`OUTAGE_MS_MAX`) after a later break, in milliseconds. */
 const FIRST_MS_MAX = 20_000;
 const OUTAGE_MS_MAX = 600_000;
-/** A load balancer that resets a stream causes the last three. */
+/** Statuses that may be temporary. The last three are what a load balancer causes when it resets a stream. */
 const PASSING: ReadonlySet<string> = new Set([
   'UNAVAILABLE',
   'DEADLINE_EXCEEDED',

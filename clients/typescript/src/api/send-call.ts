@@ -1,4 +1,7 @@
-/** Sends a generated call whose request is in its wire form. The contract decides about retries and waits. */
+/**
+ * Sends a unary call whose request is already in wire form. Its description, generated from the .proto files, says whether it may be
+ * retried and how long the gateway may hold it.
+ */
 import { decodeMessage, type MessageDecoder } from '@millrace/proto/fast-reader';
 import { encodeMessage, type MessageEncoder } from '@millrace/proto/fast-writer';
 import { GatewayService } from '@millrace/proto/gateway';
@@ -7,7 +10,7 @@ import type { CallOptions } from '../options.ts';
 import { POSITION_FIELD, type PositionToken, type Written } from '../values/position-token.ts';
 import type { CallShape, Members } from './shapes.ts';
 
-/** The options of the program, and what the calling method knows beyond the contract. */
+/** The caller's options, and traits of the call that its generated description does not have. */
 interface Sending extends Omit<CallTraits, 'idempotent'> {
   readonly options?: CallOptions | undefined;
 }
@@ -23,7 +26,10 @@ export function sendCall<Q, A>(
   return transport.unary(call.method, request, traits, options);
 }
 
-/** For the responses of Zeebe's service. They have no member for positions, so Millrace sends these as metadata. */
+/**
+ * Sends a call of Zeebe's service, and adds the log positions at which the command was written. Zeebe's responses have no field for them,
+ * so Millrace sends them as trailing metadata.
+ */
 export async function sendWithTrailer<Q, A extends object>(
   transport: Transport,
   call: CallShape<Q, A>,
@@ -35,18 +41,18 @@ export async function sendWithTrailer<Q, A extends object>(
     positions = trailer.get(POSITION_FIELD).flatMap((value) => tokenOf(String(value)));
   };
   const answer = await sendCall(transport, call, request, { options, answered });
-  // A copy with one more member takes V8 longer than to decode the answer.
+  // Mutate the response, because copying it takes V8 longer than decoding it did.
   return Object.assign(answer, { positions });
 }
 
-/** The fast encoder cuts a number that does not fit its field, so the caller must have checked the request. */
+/** Makes a call use the fast encoder and decoder. That encoder silently truncates numbers, so the caller must have checked the request. */
 export function withFastWire<Q, A>(call: CallShape<Q, A>, request: MessageEncoder<Q>, response?: MessageDecoder<A>): CallShape<Q, A> {
   const responseDeserialize = response ? (bytes: Buffer) => decodeMessage(response, bytes) : call.method.responseDeserialize;
   return { ...call, method: { ...call.method, requestSerialize: (message) => encodeMessage(request, message), responseDeserialize } };
 }
 
 function isRepeatable({ method, idempotent, batch }: CallShape<never, unknown>, message: Members): boolean {
-  // A second message with the same id is refused while the first is kept.
+  // Repeating is safe with a message id and a time to live, because the broker refuses a duplicate while the first is buffered.
   if (method === GatewayService.publishMessage) return message['messageId'] !== '' && Number(message['timeToLive']) > 0;
   if (idempotent !== 'byRequestId') return idempotent;
   return batch === undefined ? hasRequestId(message) : (message[batch] as readonly Members[]).every(hasRequestId);

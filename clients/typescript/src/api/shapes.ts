@@ -1,4 +1,4 @@
-/** How the generated tables describe calls and their messages. Types only. */
+/** The types of the tables, generated from the .proto files, that describe each call of `client.api` and its messages. */
 
 import type { Method } from '../calls/transport.ts';
 import type { CallOptions } from '../options.ts';
@@ -17,7 +17,15 @@ export interface ValueShape {
   fromWire(value: unknown): unknown;
 }
 
-/** `Field` in the generator's model explains the flags. */
+/**
+ * One field of a message: a plain value or a nested message. The flags:
+ *
+ * - `hasPresence`: the wire distinguishes an absent field from its default.
+ * - `zeroIsAbsent`: a key or time whose 0 is shown as undefined.
+ * - `isTenant`: defaults to the client's tenant.
+ * - `isSentEmpty`: an omitted message is sent empty, so that the defaults of its fields apply.
+ * - `sentEmptyWith`: the same, but only if the named sibling field is not empty.
+ */
 export type FieldShape = (
   | { readonly value: ValueShape; readonly message?: undefined }
   | { readonly message: MessageShape; readonly value?: undefined }
@@ -46,11 +54,11 @@ export interface CallShape<Request = never, Response = object> {
   readonly idempotent: boolean | 'byRequestId';
   /** The list whose items have the request ids, if the request itself has none. */
   readonly batch?: string;
-  /** The field of the request for which the gateway waits on purpose. */
+  /** The request field that says how long the gateway may hold the call, as in a long poll. */
   readonly wait?: { readonly wireName: string; readonly defaultMs: number };
   /** Of a bulk call: an empty list in its `filter` is refused. */
   readonly hasSelection?: true;
-  /** The positions come as metadata. */
+  /** The log positions of the write come as trailing metadata, not in the response. */
   readonly hasTrailer?: true;
 }
 

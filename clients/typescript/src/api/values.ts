@@ -1,4 +1,4 @@
-/** Converts the single values of generated calls. */
+/** For each scalar type in the messages of `client.api`: how to check a value, and how to convert it to and from the wire. */
 import type { PositionToken as WireToken } from '@millrace/proto/v1/position';
 import { type Duration, parseDuration } from '../values/duration.ts';
 import { keyFromWire, keyToWire } from '../values/keys.ts';
@@ -33,7 +33,7 @@ function wide(shape: ValueShape): ValueShape {
   return { ...shape, zero: 0n, toWire: (value, name) => BigInt(shape.toWire(value, name) as number), fromWire: Number };
 }
 
-/** Other values pass as a member, so that they get the checks of variables, too. */
+/** Serializes any JSON value. One that is no plain object is wrapped in an object first, so that it gets the same checks as variables. */
 function encodeValue(value: unknown): string {
   if (typeof value === 'object' && value !== null && !Array.isArray(value) && !('toJSON' in value)) return encodeVariablesLeniently(value);
   return encodeVariablesLeniently({ value }).slice('{"value":'.length, -1);
@@ -65,7 +65,7 @@ export const VALUES = {
   },
 } satisfies Record<string, ValueShape>;
 
-/** An enum, whose values programs see as words. */
+/** An enum, whose values programs see as strings. */
 export function enumOf(numbers: Readonly<Record<string, number>>): ValueShape {
   const words = Object.keys(numbers);
   return {

@@ -63,10 +63,7 @@ interface Failure {
   readonly count: number;
 }
 
-/**
- * A refused token that is younger is kept. The endpoint would give an equal one, and with a wrong
- * audience every call would ask for a token.
- */
+/** A refused token is only replaced once it is this old. Otherwise a wrong audience would make every call fetch an equally useless one. */
 const TOKEN_AGE_MIN_MS = 10_000;
 /**
  * Life of a token without `expires_in`, which RFC 6749 only recommends, or with 0. A gateway may

@@ -34,7 +34,7 @@ export async function postForm(request: TokenRequest, fetch: typeof globalThis.f
       const response = await fetch(url, { method: 'POST', body, headers, signal });
       return { status: response.status, text: await response.text() };
     } catch (error) {
-      // Node's fetch takes no authorities. Nothing was sent, because the handshake failed.
+      // Node's fetch accepts no custom CA, so retry with `https`. That is safe: the handshake failed, so nothing was sent.
       if (ca === undefined || !isUntrusted(error)) throw error;
       return await postTrusting(request, signal);
     }

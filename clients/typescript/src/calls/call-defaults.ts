@@ -19,7 +19,7 @@ export function withCallDefaults(transport: Transport, defaults: CallOptions): T
     unary: (method, request, traits, options) => transport.unary(method, request, traits, merged(options)),
     serverStream(method, request, deadlineMs, options, pinned) {
       const all = merged(options);
-      // A stream without an end would be broken off again and again.
+      // Do not apply the default deadline to an endless stream, which it would cut off again and again.
       return transport.serverStream(
         method,
         request,

@@ -1,6 +1,6 @@
 /**
- * Sends the commands for one gateway: each as a call of its own, or on a stream while they follow each other closely. A call
- * costs a program several times as much processor time as a message on a stream.
+ * Sends the commands for one gateway. Each is normally a unary call, but bursts are multiplexed on one bidirectional stream, because a call
+ * costs several times as much CPU as a stream message. A stream is "proven" once the gateway has answered on it.
  */
 import type { Client } from '@grpc/grpc-js';
 import { GatewayService } from '@millrace/proto/gateway';
@@ -10,9 +10,9 @@ import { POSITION_FIELD } from '../values/position-token.ts';
 import { CommandStream, REQUEST_BYTES_MAX, TICK_MS } from './command-stream.ts';
 import { startUnaryCall, type UnaryCall, type UnaryDone } from './unary-call.ts';
 
-/** A stream is opened after so many commands with the same metadata, each within a tick of the one before. */
+/** A stream is opened after this many commands with the same metadata, each within `TICK_MS` of the previous one. */
 const STREAK_MIN = 16;
-/** The same if the last stream has worked. Commands then wait for the new one, or all of a burst would be calls. */
+/** The lower threshold after a proven stream. Commands then queue on the new stream at once, or a whole burst would go as unary calls. */
 const PROVEN_STREAK_MIN = 3;
 /** A stream notices a deadline up to a tick late, so it carries no command with less time than this, ms. */
 const DEADLINE_MS_MIN = 1_000;
@@ -26,7 +26,7 @@ const METHODS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
   [CommandsService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE],
   [CommandsService.createProcessInstances.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES],
   [CommandsService.publishMessage.path, StreamedMethod.STREAMED_METHOD_V1_PUBLISH_MESSAGE],
-  // The code of these services is loaded only by programs that use them.
+  // These paths are literals, so that the code of their services is loaded only by programs that use them.
   ['/millrace.v1.Jobs/EnqueueJob', StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOB],
   ['/millrace.v1.Jobs/EnqueueJobs', StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOBS],
   ['/millrace.v1.Journal/WriteJournal', StreamedMethod.STREAMED_METHOD_WRITE_JOURNAL],
@@ -35,17 +35,17 @@ const METHODS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
 ]);
 
 export class CommandSender {
-  /** Also those that wait for their last answers. */
+  /** All open streams, including those that only wait for their last responses. */
   readonly #streams = new Set<CommandStream>();
   #current: { readonly stream: CommandStream; readonly identity: string; readonly followsProven: boolean } | undefined;
-  /** Other gateways are never asked for a stream. */
+  /** Set once a response shows that the gateway is Millrace. Other gateways are never asked for a stream. */
   #isMillrace = false;
   #streak = 0;
   #lastIdentity = '';
   #lastMs = 0;
   #retryAtMs = 0;
 
-  /** Does what `startUnaryCall` does. `identity` is equal for calls with equal metadata. */
+  /** Starts a command, calls `done` once, and returns a function that cancels it. `identity` is equal for calls with equal metadata. */
   start(client: Client, call: UnaryCall, identity: string, done: UnaryDone): () => void {
     const method = METHODS.get(call.path);
     const nowMs = Date.now();

@@ -1,6 +1,6 @@
 /**
- * One open stream of commands to a gateway. It matches answers to commands, and ends itself when it is idle or old. It works
- * directly on the channel, as unary-call.ts does.
+ * A bidirectional stream that carries many unary commands to a gateway, which is cheaper than one gRPC call each. It matches responses to
+ * commands by id, and closes itself when it is idle or old. For speed, it uses the grpc-js channel directly.
  */
 import { clearInterval, setInterval } from 'node:timers';
 import { type Client, type Metadata, status } from '@grpc/grpc-js';
@@ -16,7 +16,7 @@ import {
 import { STATUS_DETAILS } from '../errors/status-details.ts';
 import { failureOf, NO_BYTES, NO_TRAILER, startUnaryCall, type UnaryCall, type UnaryDone } from './unary-call.ts';
 
-/** Time between two looks at deadlines and idleness, ms. An open stream keeps the process alive, so it must end soon. */
+/** The interval of the checks for deadlines and idleness, ms. It is short because an idle stream would keep the process alive. */
 export const TICK_MS = 50;
 /** A stream takes commands for so many ticks. Then a load balancer can choose another gateway. */
 const AGE_TICKS_MAX = 20;
@@ -34,7 +34,7 @@ const ENVELOPE_BYTES = 24;
 interface OpenCommand extends StreamedCommand {
   readonly call: UnaryCall;
   readonly done: UnaryDone;
-  /** Cancels the call of its own that it has become. */
+  /** Set if the command was resent as a unary call, and cancels that call. */
   cancel: (() => void) | undefined;
 }
 
@@ -46,7 +46,7 @@ export class CommandStream {
   readonly #onEnd: (hasWorked: boolean) => void;
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref();
   readonly #open = new Map<number, OpenCommand>();
-  /** Methods that the gateway has sent back to be calls of their own, as it does for a large answer. */
+  /** Methods that the gateway has asked to be resent as unary calls, as it does when a response is large. */
   readonly #refused = new Set<StreamedMethod>();
   #unsent: OpenCommand[] = [];
   #bytes = 0;
@@ -86,7 +86,7 @@ export class CommandStream {
     return this.#state !== 'open';
   }
 
-  /** Does what `startUnaryCall` does. A deadline is noticed with the next tick. */
+  /** Sends a command, calls `done` once, and returns a function that cancels it. A deadline is noticed at the next tick. */
   send(method: StreamedMethod, call: UnaryCall, done: UnaryDone): () => void {
     const command: OpenCommand = { id: ++this.#lastId, method, request: call.message, call, done, cancel: undefined };
     this.#open.set(command.id, command);
@@ -117,7 +117,7 @@ export class CommandStream {
   readonly #flush = (): void => {
     if (this.#state === 'ended') return;
     this.#isSending = false;
-    // Until the gateway has accepted the stream, its commands can still become calls of their own.
+    // Hold commands back until the gateway has accepted the stream. If it refuses, they can still be sent as unary calls.
     if (!this.#hasWorked && this.#unsent.length > 0) return;
     const commands = this.#unsent.splice(0);
     this.#isSending = commands.length > 0;
@@ -156,7 +156,7 @@ export class CommandStream {
     command?.done(code === status.OK ? undefined : failureOf(code, message, trailer), response, trailer);
   }
 
-  /** Returns false if the channel is closed. */
+  /** Resends a command as a unary call. Returns false if the channel is closed. */
   #sendAlone(command: OpenCommand): boolean {
     try {
       command.cancel = startUnaryCall(this.#client, command.call, command.done);
@@ -187,7 +187,10 @@ export class CommandStream {
     this.#wire.cancelWithStatus(status.CANCELLED, reason);
   }
 
-  /** The status of the stream says nothing about a command. RESOURCE_EXHAUSTED would even claim that it was not written. */
+  /**
+   * Resends the unsent commands, and fails the others with UNAVAILABLE. The stream's own status is not passed on, because it says nothing
+   * about a command: RESOURCE_EXHAUSTED would wrongly tell the caller that nothing was written.
+   */
   #end(details: string): void {
     this.#state = 'ended';
     clearInterval(this.#timer);

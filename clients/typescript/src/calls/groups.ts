@@ -1,7 +1,8 @@
-/** Divides what is too much for one call. */
+/** Splits a list into groups that each fit into one call. */
 
 /**
- * Returns groups in order, none of them empty. An item that is longer than `lengthMax` has one to itself.
+ * Returns groups in order, none of them empty. An item that is longer than `lengthMax` gets a group to itself. Two items for which
+ * `areApart` is true never share a group.
  *
  * @internal
  */

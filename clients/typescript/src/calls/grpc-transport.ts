@@ -115,7 +115,9 @@ export class GrpcTransport implements Transport {
     );
   }
 
-  /** Calls `abandon` when the gateway at `address` has fallen silent and another one answers. The result ends the watch. */
+  /**
+   * Calls `abandon` when the gateway at `address` has stopped responding and another one answers. Returns a function that stops watching.
+   */
   watch(address: string, abandon: (reason: string) => void): (() => void) | undefined {
     return this.#closed === undefined ? this.#options.connections.watch(address, abandon, false) : undefined;
   }
@@ -204,7 +206,7 @@ export class GrpcTransport implements Transport {
         call.signal?.removeEventListener('abort', cancel);
         remove();
         if (!isLong) endpoint.silence.ended(isAbandoned ? status.CANCELLED : (failure?.code ?? status.OK));
-        // The gateway itself ends a long call whose time is over.
+        // A long call normally ends by its deadline, so that does not count against the gateway.
         if (!isLong || failure?.code !== status.DEADLINE_EXCEEDED) endpoint.ended(failure?.code ?? status.OK);
         if (failure !== undefined) return reject(this.#failureOf(failure, call.signal, { ...details, requestBytes: message.length }));
         try {
@@ -271,10 +273,7 @@ export class GrpcTransport implements Transport {
     }
   }
 
-  /**
-   * Cancels the stream with its signal and when the client closes. The result ends that, and frees
-   * the connection.
-   */
+  /** Cancels the stream when its signal aborts or the client closes. The returned function stops that, and frees the connection. */
   #track(stream: ClientReadableStream<unknown>, signal: AbortSignal | undefined, authorization: string | undefined, free: () => void) {
     // This listener stays for the whole life of the stream: an error that comes after the reader
     // has left must not end the process.
@@ -317,7 +316,7 @@ function abortedError(method: string): MillraceError {
   return new MillraceError('CANCELLED', reason, { details: { method, reason } });
 }
 
-/** The outcome of such a call is unknown. */
+/** The error for a call that the other side has cancelled. Whether the command took effect is unknown. */
 function endedByGateway(details: ErrorDetails): MillraceError {
   const reason = 'Expected an answer, but the other side ended the call; a gateway or proxy may have stopped';
   return new MillraceError('UNAVAILABLE', `${details.method} UNAVAILABLE: ${reason}`, { retryable: true, details: { ...details, reason } });
@@ -332,8 +331,8 @@ function serviceOf(path: string): string {
 }
 
 /**
- * Calls `done` once, and then lets go of it. Former tables of our maps and of the set `activeCalls` in grpc-js keep an ended call
- * and its listener alive until the next full garbage collection. Through `done` they would keep its request and its answer, too.
+ * Calls `done` once, and then lets go of it. When a Map or Set is rehashed, V8 keeps its old table until the next full garbage
+ * collection. So our maps and `activeCalls` in grpc-js retain ended calls, and through `done` their requests and responses.
  */
 function once(done: UnaryDone): UnaryDone {
   let pending: UnaryDone | undefined = done;

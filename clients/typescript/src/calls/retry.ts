@@ -16,10 +16,7 @@ export interface RetryPolicy {
   readonly backoffMaxMs: number;
   /** No attempt begins later than this after the first one, ms. */
   readonly budgetMs: number;
-  /**
-   * The same for a command that was not sent because no gateway was reached, ms; undefined: the
-   * deadline of the command.
-   */
+  /** The budget for a command that was never sent because no gateway was reached, ms. Undefined: the command's deadline. */
   readonly unsentBudgetMs: number | undefined;
 }
 
@@ -30,7 +27,7 @@ export interface RetryLimits {
   readonly deadlineMs: number;
   /** Whether the command can run twice without harm. */
   readonly idempotent: boolean;
-  /** Whether the gateway waits on purpose. When that time is over, the caller has waited as long as it wanted. */
+  /** Whether the gateway holds the call on purpose, as in a long poll. Reaching the deadline of such a call is not retried. */
   readonly isLong?: boolean;
   /** Waits before the next attempt. Rejects when the command is cancelled meanwhile. */
   readonly pause: (spanMs: number) => Promise<void>;
@@ -120,7 +117,7 @@ export async function callWithRetries<A>(attempt: () => Promise<A>, limits: Retr
       const retryable = mayRetry(error, idempotent && !isWaitOver);
       // DEADLINE_EXCEEDED: the attempt ended while it waited for the connection.
       const isUnsent = (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED') && error.details.notWritten === true;
-      // A caller who is told to slow down goes on until its budget is spent.
+      // A rate-limit refusal that names a wait does not count as an attempt. Only the time budget ends such retries.
       const { retryAfterMs = 0 } = error.details;
       if (!isUnsent && retryAfterMs === 0) sent += 1;
       const budgetMs = isUnsent ? (policy.unsentBudgetMs ?? deadlineMs) : policy.budgetMs;

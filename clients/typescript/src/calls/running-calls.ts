@@ -4,13 +4,15 @@
 import { timerMs } from './cancellation.ts';
 
 /**
- * A class, because V8 watches how long the objects of a literal live. These seem to live long, so optimized code would create them
- * in the old generation, together with `cancel`. There, that keeps the request alive although it is removed.
+ * A class, not an object literal. V8 would see that such literals survive for long, and allocate them and their `cancel` closure in the old
+ * generation. There they would keep the request alive after the call has ended.
  */
 class RunningCall {
   /** Whether closing gives the call time to end by itself. */
   readonly hasGrace: boolean;
-  /** Removed at the end of the call: a former table of the set would keep its request alive until the next full garbage collection. */
+  /**
+   * Cleared when the call ends. An old hash table of the set may still refer to this object, and would keep the request alive through it.
+   */
   cancel: (() => void) | undefined;
 
   constructor(hasGrace: boolean, cancel: () => void) {

@@ -1,7 +1,4 @@
-/**
- * Makes one unary call directly on the channel. The way through grpc-js's client takes half as much
- * time again.
- */
+/** Makes one unary call directly on a grpc-js channel. Going through the `Client` of grpc-js takes about 50 % longer. */
 import { type Client, type Metadata, status } from '@grpc/grpc-js';
 
 /** A failed call, as grpc-js reports it. */
@@ -20,7 +17,7 @@ export interface UnaryCall {
   readonly deadlineMs: number;
 }
 
-/** Metadata behind an answer. */
+/** The trailing metadata of a response. */
 export type Trailer = Pick<Metadata, 'get'>;
 
 export type UnaryDone = (failure: CallFailure | undefined, answer: Buffer, trailer: Trailer) => void;

@@ -21,8 +21,8 @@ const LONG_CALLS_MAX = 100;
 const LONG_CONNECTIONS_MAX = 50;
 
 /**
- * The HTTP/2 window of job streams, bytes. With the default of 64 KiB, each large job waits for a round trip. Credits limit these
- * streams; on others, only the window keeps a gateway from pushing jobs to a reader that has no room.
+ * The HTTP/2 flow-control window of job streams, in bytes. With the default of 64 KiB, each large job would wait for a round trip. It is
+ * safe here, because the worker limits the jobs on a job stream. On other streams, the window is the only back pressure.
  */
 export const JOB_STREAM_WINDOW_BYTES = 512 * 1024;
 
@@ -59,7 +59,7 @@ export class Connections {
     };
   }
 
-  /** {@link GatewayList.watch} for a call that is no stream. */
+  /** Calls `abandon` when the gateway of a unary call stops responding and another one answers. Returns a function that stops watching. */
   watch(address: string, abandon: (reason: string) => void, isCommand: boolean): (() => void) | undefined {
     return this.commands.hasSeveral ? (this.#probed ??= this.#open(false)).watch(address, abandon, isCommand) : undefined;
   }

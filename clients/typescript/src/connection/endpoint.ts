@@ -28,7 +28,7 @@ const CAUSE_TIMEOUT_MS = 100;
 export class Endpoint {
   /** host:port. */
   readonly address: string;
-  /** Shared with the client's other connections to this gateway. */
+  /** Tracks whether the gateway still responds. Shared with the client's other connections to it. */
   readonly silence: GatewaySilence;
   readonly #settings: EndpointSettings;
   readonly #commands = new CommandSender();
@@ -64,7 +64,7 @@ export class Endpoint {
     return this.#backoffUntilMs;
   }
 
-  /** Starts a call that the gateway answers at once: see {@link CommandSender.start}. */
+  /** Starts a short call, which may be multiplexed with others of the same `identity` (metadata). Returns a function that cancels it. */
   startCommand(call: UnaryCall, identity: string, done: UnaryDone): () => void {
     return this.#commands.start(this.#client, call, identity, done);
   }
@@ -84,7 +84,7 @@ export class Endpoint {
     else this.#succeed();
   }
 
-  /** Must be called when it is chosen for a call. After failures, the others wait for what comes of it. */
+  /** Must be called when it is chosen for a call. After failures that call is a probe, and other calls avoid the gateway until it ends. */
   chosen(): void {
     if (this.#failures > 0) this.#backoffUntilMs = Date.now() + BACKOFF_MAX_MS;
   }
@@ -144,8 +144,7 @@ export class Endpoint {
           const state = channel.getConnectivityState(true);
           if (state === connectivityState.READY) return resolve();
           if (timeout !== undefined) {
-            // A channel looks the name up again only after a failure. One that waits for an address
-            // that nobody has any more would wait for ever.
+            // A channel resolves the name again only after a failure. One that hangs on an obsolete IP address would wait forever.
             this.#replaceChannel();
             return reject(this.#unreachable('timedOut', `there was no connection within ${connectTimeoutMs} ms`));
           }

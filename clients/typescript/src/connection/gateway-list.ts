@@ -1,4 +1,7 @@
-/** Chooses the gateway of a call: round robin among those that are connected. */
+/**
+ * Chooses the gateway for a call, round robin among those that are connected. It avoids a "silent" gateway, whose commands have been
+ * unanswered for a second, and most of all a "mute" one, which has also let a probe or a command time out.
+ */
 import type { Endpoint } from './endpoint.ts';
 import { SILENCE_MAX_MS } from './gateway-silence.ts';
 import { StreamWatch } from './stream-watch.ts';
@@ -37,7 +40,7 @@ export class GatewayList {
       this.#last = (this.#last + 1) % this.#endpoints.length;
       const endpoint = this.#endpoints[this.#last];
       if (endpoint === undefined || endpoint.backoffUntilMs > nowMs) continue;
-      // Whoever needs this connection hears of the failure then.
+      // The error is ignored here. A call that needs this connection will get it from its own attempt.
       if (!endpoint.isReady) endpoint.connect().catch(() => undefined);
       else if (!endpoint.silence.isSilent(nowMs)) {
         endpoint.chosen();
@@ -74,7 +77,7 @@ export class GatewayList {
     return this.#watches.size > 0;
   }
 
-  /** Calls `abandon` when the gateway of a call has fallen silent and another one answers. The result ends the watch. */
+  /** Calls `abandon` when the gateway of a call has fallen silent and another one answers. Returns a function that stops watching. */
   watch(address: string, abandon: (reason: string) => void, isCommand = false): (() => void) | undefined {
     return this.#watches.get(address)?.[isCommand ? 'ofCommands' : 'ofStreams'].add(abandon);
   }

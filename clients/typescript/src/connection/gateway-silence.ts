@@ -1,6 +1,6 @@
 /**
- * Tells a gateway that stands still, or whose line is cut, from one that answers. Its connections stay open, and only
- * the deadlines of calls would tell.
+ * Detects a gateway that is frozen or cut off by the network. Its connections stay open, so otherwise only the deadlines of calls would
+ * reveal it.
  */
 import { type Client, Metadata, status } from '@grpc/grpc-js';
 import { startUnaryCall } from '../calls/unary-call.ts';
@@ -46,7 +46,7 @@ export class GatewaySilence {
     this.#isMute = false;
   }
 
-  /** Probes at most once a second. So no command has to find out whether the gateway is back. */
+  /** Probes at most once a second, so that no real command has to find out whether the gateway is back. */
   probeIfDue(client: Client, nowMs: number): void {
     if (Math.abs(nowMs - this.#probedMs) >= SILENCE_MAX_MS) void this.probe(client);
   }

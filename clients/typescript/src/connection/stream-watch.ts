@@ -1,11 +1,11 @@
 /**
- * Ends the streams and calls of a gateway that has fallen silent, so that they go on with another one. Keepalive
- * would take a minute, because Zeebe's gateways punish more frequent pings.
+ * Ends the streams and calls of a gateway that has stopped responding, so that they can continue at another one. gRPC keepalive would take
+ * a minute, because Zeebe's gateways close connections that ping more often.
  */
 import type { Endpoint } from './endpoint.ts';
 import { SILENCE_MAX_MS } from './gateway-silence.ts';
 
-/** Probes in a row without an answer. One says little: this process may have stood still itself. */
+/** Unanswered probes in a row before the gateway counts as down. One is not enough, because this process may have stalled itself. */
 const MISSES_MAX = 2;
 
 type Probed = Pick<Endpoint, 'address' | 'probe'>;

@@ -30,7 +30,7 @@ export function createFetch(options: Pick<ClientOptions, 'tls' | 'env' | 'connec
   if (typeof tls !== 'object') return fetch;
   const connectMs = parseDuration(options.connectTimeout ?? '3s');
   let agent: (() => Agent) | undefined;
-  /** The origin that only the global `fetch` has reached. The first failure there ends this. */
+  /** An origin that only the global `fetch` could reach, and for which it is used directly until it fails. */
   let publicOrigin: string | undefined;
   return async (input, init) => {
     const { protocol, origin } = new URL(input instanceof Request ? input.url : input);

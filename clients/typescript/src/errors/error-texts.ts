@@ -1,4 +1,4 @@
-/** Reads the texts of errors that have no typed reason: those of Zeebe and of grpc-js. */
+/** Interprets the messages of errors that carry no machine-readable reason: those of Zeebe, of grpc-js and of HTTP proxies. */
 import type { ErrorCode, ErrorDetails } from './errors.ts';
 
 interface Explanation {
@@ -15,8 +15,7 @@ const EXPLANATIONS: Readonly<Record<number, readonly [ErrorCode, string]>> = {
   ],
   403: ['PERMISSION_DENIED', 'it does not allow this call'],
   404: ['UNIMPLEMENTED', 'it does not know the path; is the address that of a gRPC gateway?'],
-  // The transport says UNKNOWN here. It is the refusal that a gateway answers with
-  // RESOURCE_EXHAUSTED.
+  // grpc-js reports UNKNOWN here. Use the code with which a gateway itself refuses a large request.
   413: ['RESOURCE_EXHAUSTED', 'the request was refused for its size; raise the limit of the proxy (nginx: client_max_body_size)'],
   429: ['UNAVAILABLE', 'it allows no more calls at the moment'],
   502: ['UNAVAILABLE', GATEWAY_UNREACHABLE],
@@ -40,7 +39,7 @@ export function explainHttpStatus(details: string, requestBytes: number | undefi
 export const GATEWAY_BYTES_MAX = 4 * 1024 * 1024;
 
 const REQUEST_REFUSED = /^gRPC message exceeds maximum size/;
-/** What grpc-js says on this side. A gateway written in Go begins the same text with its own name. */
+/** The message of grpc-js for an oversized response. It is anchored, because a Go gateway uses the same words after a prefix. */
 const ANSWER_REFUSED = /^Received message larger than max/;
 
 /** The text with which gateways refuse a request for its size. */

@@ -42,7 +42,7 @@ export interface ErrorDetails {
    * `connectTimeout`, as when a broker stands still or a firewall drops the packets. Undefined for all other errors.
    */
   readonly connect?: 'failed' | 'timedOut' | undefined;
-  /** The caller or its tenant has exceeded its commands a second, and may try again after so many ms. */
+  /** After a rate limit of the caller or its tenant was exceeded: how long to wait before trying again, ms. */
   readonly retryAfterMs?: number | undefined;
   /** Of `result`: the incident that stops the instance. It may be in a called one. */
   readonly incident?:
@@ -97,7 +97,8 @@ export class MillraceError extends Error {
     this.details = ofText === undefined ? details : { ...details, ...ofText };
   }
 
-  // Next.js bundles a copy for each part of an application, while all share one client. Subclasses keep the ordinary test.
+  // Makes `instanceof` work across copies of this package: Next.js bundles one for each part of an application, and all share one client.
+  // Subclasses keep the ordinary test.
   static {
     Object.defineProperty(MillraceError.prototype, MARK, { value: true });
     Object.defineProperty(MillraceError, Symbol.hasInstance, {

@@ -1,6 +1,7 @@
 /**
- * Chooses when a job stream acknowledges its batches. Each message costs a write and wakes the gateway, and the next one
- * waits behind it. A job that is completed already cannot run twice for want of an acknowledgement, so that one can wait.
+ * Decides when a job stream acknowledges the batches of jobs that it has received. The gateway takes unacknowledged jobs back, so running
+ * jobs are acknowledged at once. A job that is already completed cannot run twice, so its acknowledgement is delayed and merged with later
+ * ones, which saves messages.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { WorkRequest } from '@millrace/proto/v1/job_stream';
@@ -13,9 +14,9 @@ export class DeliveryAcks {
   readonly #send: (message: WorkRequest) => void;
   /** The last batch of each subscription that is owed an acknowledgement. */
   readonly #owed = new Map<number, bigint>();
-  /** Keys of the jobs that have come in this task. */
+  /** Keys of the jobs that have arrived in the current tick. */
   readonly #arrived: Job['key'][] = [];
-  /** So many of them were completed in order, as handlers that do not wait do it. Any other order is acknowledged at once. */
+  /** How many of them were completed in order, as synchronous handlers do. Any other order leads to an immediate acknowledgement. */
   #completed = 0;
   #timer: NodeJS.Timeout | undefined;
 

@@ -6,7 +6,7 @@ const BACKOFFS: readonly Duration[] = ['2m', '10s', '1s'];
 
 /**
  * The wait before a failed job is offered again, by the retries that it has left. With none there is no wait, but an
- * incident. Told by the retries and not by the attempts, because the next attempt may be another process's. A service
+ * incident. It depends on the retries left, because another process may have made the earlier attempts. A service
  * that is down for two minutes costs no job its last retry.
  *
  * @example

@@ -115,7 +115,7 @@ export interface HandOverJobRequest {
 export interface SaveCheckpointRequest extends HandOverJobRequest {
   /** Variables local to the element. Names that it leaves out keep their values. */
   readonly variables: object;
-  /** The variables belong to the durable step that runs, and end with it. */
+  /** The variables belong to the durable step that is running, and are reverted when that step ends. */
   readonly inStep?: boolean | undefined;
 }
 
@@ -205,8 +205,9 @@ export interface JobCommands {
    */
   reportProgress(request: ReportProgressRequest, options?: CallOptions): Promise<void>;
   /**
-   * Adds entries to the journal of a job, returns what has settled, and parks the job if asked to. A worker's `ctx.step` is built
-   * on it. FAILED_PRECONDITION when the journal is full. Millrace only; other gateways answer UNIMPLEMENTED.
+   * Adds entries to a job's journal (the record of its durable steps), and returns the entries that have a result. If asked to, it parks
+   * the job: ends its lease until a sleep, wait or call has ended. A worker's `ctx.step` is built on it. FAILED_PRECONDITION when the
+   * journal is full. Millrace only; other gateways answer UNIMPLEMENTED.
    *
    * @example
    * if (job.leaseToken) console.log((await client.writeJournal({ jobKey: job.key, leaseToken: job.leaseToken })).settled);

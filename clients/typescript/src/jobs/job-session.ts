@@ -1,4 +1,8 @@
-/** Carries the messages of a job stream by calls with one request each, for networks without bidirectional streams. */
+/**
+ * Emulates the bidirectional job stream with server-streaming calls, for networks that cannot carry a bidirectional one. One loop receives,
+ * by long polls or one open call, and another sends. Each call names the session and an offset, by which the gateway can detect lost or
+ * repeated messages.
+ */
 import { randomUUID } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import type { ClientReadableStream } from '@grpc/grpc-js';
@@ -68,7 +72,7 @@ export class JobSession extends EventEmitter implements WorkCall {
     this.#release = release;
   }
 
-  /** Asks for a pause after each batch of outcomes, so that those of one round trip share the next batch. */
+  /** Queues a message. It signals back pressure after each batch of outcomes, so that those of one round trip are merged into the next. */
   write(message: WorkRequest): boolean {
     this.#queued.push(message);
     this.#wakeSender();
@@ -86,7 +90,7 @@ export class JobSession extends EventEmitter implements WorkCall {
 
   async #receive(first: Call): Promise<void> {
     await this.#read(first);
-    // Only something between the client and the gateway ends the first call without a message.
+    // A gateway always sends a first message, so an empty call means that an intermediary has ended it.
     if (this.#received === 0n) throw new MillraceError('UNIMPLEMENTED', 'Expected a job session to open, but its first call was empty');
     while (!this.#over.signal.aborted) await this.#exchange(this.#receiving());
   }
@@ -134,7 +138,7 @@ export class JobSession extends EventEmitter implements WorkCall {
         if (this.#received++ === 0n) this.#wakeSender();
         this.emit('data', message);
       });
-      // The status can overtake buffered messages, and the end cannot.
+      // Settle on 'end', because the 'error' event can come before buffered messages have been read.
       stream.on('error', (error: Error) => (failure = error));
       stream.on('end', () => (failure === undefined ? resolve() : reject(failure)));
     }).finally(release);

@@ -21,11 +21,14 @@ export interface JobRequest {
   /** Tenants whose jobs are wanted. Default: the tenant of the client. */
   readonly tenantIds?: readonly string[] | undefined;
   /**
-   * Asks Millrace for a `leaseToken` with each job, and for an incident when the lease of a job ends this often in a row
+   * Asks Millrace for a `leaseToken` (a fencing token) with each job, and for an incident when the lease of a job ends this often in a row
    * without an outcome. A whole number; 0: tokens, but no incident. Default: neither.
    */
   readonly maxLostLeases?: number | undefined;
-  /** With `maxLostLeases`: the latest format of journals that the caller can serve. It gets no job with a later one. Default: 0. */
+  /**
+   * With `maxLostLeases`: the newest format of durable-step journals that the caller can replay. Jobs with a newer one are not sent to it.
+   * Default: 0.
+   */
   readonly journalEdition?: number | undefined;
 }
 
@@ -43,7 +46,7 @@ export function attemptRulesOf({
   throw invalidArgument(`Expected maxLostLeases to be a whole number from 0 (never) to ${LOST_LEASES_MAX}, but got ${maxLostLeases}`);
 }
 
-/** Zeebe's requests have no field for the rules, so they travel as a header. */
+/** Adds `maxLostLeases` and `journalEdition` as headers, because Zeebe's requests have no fields for them. */
 function withAttemptRules(request: JobRequest, options: CallOptions | undefined): CallOptions | undefined {
   const rules = attemptRulesOf(request);
   if (!rules) return options;

@@ -1,4 +1,7 @@
-/** The job stream as programs see it. Types only. */
+/**
+ * The public types of the job stream: one bidirectional call that delivers jobs and takes their outcomes. The program grants credits, and
+ * the gateway sends one job for each. A stream's pool holds credits that several subscriptions share.
+ */
 
 import type { MillraceError } from '../errors/errors.ts';
 import type { JobDefaults } from '../runs/job-definition.ts';
@@ -35,7 +38,7 @@ export type JobOutcome =
       readonly message?: string | undefined;
       /** Where the handler failed, for the web page. The broker keeps 10,000 characters. */
       readonly stackTrace?: string | undefined;
-      /** What the worker's definition of the job sets. The run takes over those that its caller has left unset. */
+      /** The retry options of the worker's `defineJob` definition. The broker applies those that the job was enqueued without. */
       readonly definition?: Pick<JobDefaults, 'attempts' | 'backoff' | 'onExhausted'> | undefined;
       readonly backoff?: Duration | undefined;
       readonly variables?: object | undefined;
@@ -136,8 +139,8 @@ export interface JobStreamOptions {
 }
 
 /**
- * A conversation with one gateway that gives jobs against credits and takes outcomes in batches. It
- * never reopens by itself: `closed` tells the end.
+ * A bidirectional stream to one gateway, which delivers jobs for credits and takes outcomes in batches. It never reopens by itself:
+ * `closed` resolves when it has ended.
  */
 export interface JobStream {
   /** Gateway of the stream, host:port. */

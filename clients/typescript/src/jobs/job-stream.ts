@@ -1,6 +1,6 @@
 /**
- * One open job stream. It matches the answers of the gateway to subscriptions and outcomes, and
- * never reopens.
+ * One open job stream: a bidirectional call on which the gateway sends one job for each credit that the program grants, and the program
+ * reports outcomes in batches. It matches the gateway's responses to subscriptions and outcomes, and never reopens.
  */
 import { status } from '@grpc/grpc-js';
 import { decodeMessage } from '@millrace/proto/fast-reader';
@@ -106,7 +106,7 @@ class GrpcJobStream implements JobStream {
     return hasRoom;
   });
   readonly #acks = new DeliveryAcks((message) => this.#send(message));
-  /** It opens when the gateway has taken a subscription into its pool. */
+  /** The credits that pooled subscriptions share. It opens when the gateway accepts the first such subscription. */
   readonly #pool = new StreamCredits(POOL, (message) => this.#send(message));
   /** Number of the newest subscription, from 1. */
   #lastNumber = 0;
@@ -313,8 +313,7 @@ function membershipToWire(membership: PoolMembership) {
 }
 
 /**
- * The error that a call of its own would get. On the stream, the gateway would end the stream, and with it all other
- * outcomes and jobs.
+ * The error that a unary call would get for an oversized outcome. Sending it would end the stream, with all its other outcomes and jobs.
  */
 function tooLarge(address: string, bytes: number): MillraceError {
   const refusal = Object.assign(new Error(), { code: status.RESOURCE_EXHAUSTED, details: refusalForSize(bytes) });

@@ -38,7 +38,7 @@ export interface JobUserTask {
   readonly priority: number | undefined;
 }
 
-/** The run that a job belongs to. */
+/** Facts about an enqueued, scheduled or called job (a "run"), as opposed to a task of a BPMN process. */
 export interface RunOfJob {
   /** The `id` that it was enqueued with. A scheduled run has `schedule:<id of the schedule>`. */
   readonly id: string | undefined;
@@ -108,9 +108,12 @@ export interface Job<V extends object = Variables> {
   readonly runFailsWhenExhausted?: boolean | undefined;
   /** With `run`: its queue, if it is in one. */
   readonly runQueue?: string | undefined;
-  /** With `run`: the format of its input and result, 2027 or 0. */
+  /** With `run`: the storage format of its input and result. It is 2027, or 0 if an earlier SDK release has enqueued it. */
   readonly runEdition?: number | undefined;
-  /** With `run`: what its caller has left to a worker's definition, as a sum of 1 for `attempts`, 2 for `backoff` and 4 for `onExhausted`. */
+  /**
+   * With `run`: the options that it was enqueued without, which a worker's `defineJob` definition may supply. A bit mask: 1 for `attempts`,
+   * 2 for `backoff`, 4 for `onExhausted`.
+   */
   readonly runUnsetOptions?: number | undefined;
 }
 
@@ -135,7 +138,7 @@ export function jobFromWire<V extends object = Variables>(wire: WireJob): Job<V>
   return new WireBackedJob<V>(wire);
 }
 
-/** The headers of a job, and what those of the broker among them say. */
+/** A job's headers, split into those of the model and the values that the broker has added. */
 export interface JobHeaders {
   /** The headers of the model. */
   readonly headers: Readonly<Record<string, string>>;
@@ -154,7 +157,7 @@ const OWN_HEADERS: readonly string[] = [
   'millrace:stepCheckpoint',
 ];
 
-/** Takes the broker's own headers out of the parsed `headersJson` of a job. Jobs have the results as members. */
+/** Separates the broker's own headers from the others in a job's parsed `headersJson`. `Job` already exposes the results as members. */
 export function splitHeaders(all: Readonly<Record<string, unknown>>): JobHeaders {
   const headers: Record<string, string> = {};
   for (const name in all) if (!OWN_HEADERS.includes(name)) headers[name] = String(all[name]);

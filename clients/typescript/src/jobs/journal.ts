@@ -1,4 +1,10 @@
-/** Reads and writes the journal of a job. */
+/**
+ * The types and wire conversion of a job's journal: the broker's record of the durable steps, sleeps, waits and calls of its handler. A
+ * worker replays the handler from it, so that finished operations return their recorded results.
+ *
+ * An entry is "open" until it has a result, and then "settled". A job is "parked" while it has no lease and waits for an open entry. A
+ * "run" is an enqueued job. An undo compensates a finished step or call. A fan-out is one entry that calls many jobs (`ctx.callAll`).
+ */
 import { decodeMessage } from '@millrace/proto/fast-reader';
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import type { Outcome } from '@millrace/proto/v1/job_stream';
@@ -48,19 +54,19 @@ export interface JobJournal {
   readonly settled: readonly JournalEntry[];
   /** How long its handler must be idle before the job is parked, in milliseconds. */
   readonly parkDelayMs: number;
-  /** Entries that have not settled. A job with a journal of format 0 brings only its calls. */
+  /** Entries that have not settled. For a journal in format 0, only the open calls. */
   readonly open?: readonly JournalEntry[] | undefined;
   /** The run was canceled or has failed for good, so its steps are to be undone. */
   readonly isUndoing?: boolean | undefined;
-  /** The format of the journal: 2027 or 0. Undefined if it has no entry. */
+  /** The format of the journal: 2027, or 0 if an earlier SDK release has begun it. Undefined if it has no entry. */
   readonly edition?: number | undefined;
 }
 
 /** A step that has ended, or a sleep, wait or call that begins. `value` and `variables` are JSON text; times are whole milliseconds. */
 export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
-  /** The format that the worker writes. That of the first entry stays with the journal. Default: 0. */
+  /** The format that the worker writes. The first entry fixes the format of the whole journal. Default: 0. */
   readonly edition?: number | undefined;
-  /** The races that it is inside, the outermost first, and whether it decides the last of them when it settles. */
+  /** The `ctx.race` operations that enclose it, outermost first, and whether its settling decides the innermost one. */
   readonly race?: { readonly names: readonly string[]; readonly decides: boolean } | undefined;
   /** How many settled entries the handler had been given when it began this. Default: `known` of the write. */
   readonly beganAfter?: number | undefined;
@@ -71,7 +77,7 @@ export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
         readonly failure?: JournalFailure | undefined;
         readonly durationMs?: number;
         readonly hasUndo?: boolean | undefined;
-        /** In place of a step: steps with `hasUndo` follow, or they are all undone. */
+        /** Makes the entry a marker instead of a step. `announced`: steps with an undo follow. `finished`: all undos have run. */
         readonly undo?: 'announced' | 'finished' | undefined;
       }
     | { readonly kind: 'sleep'; readonly durationMs?: number; readonly untilMs?: number }
@@ -80,7 +86,7 @@ export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
         readonly messageName: string;
         readonly correlationKey: string;
         readonly timeoutMs?: number | undefined;
-        /** In place of a published message: one with any of these names from the mailbox of the run. */
+        /** Waits for a message with one of these names in the run's mailbox (`ctx.receive`), instead of a published message. */
         readonly names?: readonly string[] | undefined;
       }
     | {
@@ -106,7 +112,11 @@ export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> & {
         readonly hasUndo?: boolean | undefined;
         /** In place of a call: the run begins anew with `variables`. */
         readonly restarts?: boolean | undefined;
-        /** In place of `variables`: one part of the inputs of many jobs. See `CallAllEntry` in the contract. */
+        /**
+         * For a fan-out, instead of `variables`: one part of its inputs, each as JSON. `total` counts the inputs of all parts, and `offset`
+         * those of earlier parts. `concurrency` limits the jobs that are open at once. `digest` is a checksum by which a replay notices
+         * changed inputs.
+         */
         readonly all?:
           | ({ readonly inputs: readonly string[] } & Readonly<Record<'total' | 'offset' | 'concurrency' | 'digest', number>>)
           | undefined;
@@ -127,7 +137,10 @@ export interface WriteJournalRequest extends HandOverJobRequest {
   readonly stayMs?: number | undefined;
   /** Steps without an entry: those with an undo that are about to run, and those that have failed. */
   readonly marks?: Readonly<Record<'started' | 'failed', readonly Pick<JournalEntry, 'name' | 'occurrence'>[]>> | undefined;
-  /** Why the handler cannot account for the journal. The job is parked, and offered again after a growing pause. */
+  /**
+   * Returns the job because the handler's code does not match the journal, with this reason. The job is parked, and offered again after a
+   * growing pause.
+   */
   readonly handBack?: string | undefined;
 }
 

@@ -29,7 +29,7 @@ const BATCH_CHARACTERS_MAX = 500_000;
 /** What an entry of a journal or a log line needs besides its texts, at most. */
 const ENTRY_CHARACTERS = 64;
 
-/** Its encoding is as long as that of any other number. */
+/** The largest batch number. It is used to measure a batch whose real number is not known yet. */
 const BATCH_NUMBER_MAX = 2n ** 64n - 1n;
 
 /**
@@ -77,7 +77,7 @@ export class OutcomeQueue<R> {
 
   /** Gives the outcomes of a batch their results. `resultOf` takes the index in the batch. */
   settle(batch: bigint, resultOf: (index: number, isJournal: boolean) => R | MillraceError): void {
-    // The list is emptied, because a former table of the map keeps it alive until the next full garbage collection.
+    // Empty the list, because an old hash table of the map can keep it alive until the next full garbage collection.
     const entries = this.#sent.get(batch)?.splice(0);
     if (entries === undefined) return;
     this.#sent.delete(batch);

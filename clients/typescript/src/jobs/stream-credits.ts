@@ -1,4 +1,7 @@
-/** The credits of one subscription of a job stream, or of the pool that its subscriptions share. */
+/**
+ * Grants and takes back credits on a job stream. Each credit lets the gateway send one job. They belong to one subscription, or to the pool
+ * that the stream's subscriptions share.
+ */
 import type { WorkRequest } from '@millrace/proto/v1/job_stream';
 import type { MillraceError } from '../errors/errors.ts';
 import type { JobStreamPool } from './job-stream-types.ts';
@@ -8,9 +11,12 @@ export const POOL = 0;
 
 export class StreamCredits implements JobStreamPool {
   creditsMax = 0;
-  /** The gateway ends the whole stream when credits come for a subscription that it does not have. */
+  /** Credits are sent only while this is true, because the gateway ends the whole stream if they name an unknown subscription. */
   isOpen = false;
-  /** Of a pool. Our worker sets it to ask for `OutcomeBatch.refill`. */
+  /**
+   * Only for the pool, and set by `@millrace/worker`. While `isWanted`, outcome batches ask the gateway to put the credits of finished jobs
+   * back into the pool by itself. `onAdded` reports how many it did.
+   */
   refill: { isWanted(): boolean; onAdded(count: number): void } | undefined = undefined;
   readonly #number: number;
   readonly #send: (message: WorkRequest) => void;
@@ -39,7 +45,7 @@ export class StreamCredits implements JobStreamPool {
     this.#waiters.shift()?.resolve(count);
   }
 
-  /** Ends it. With an error, the stream has ended. */
+  /** Stops sending credits, and settles the pending `takeCredits` calls. Pass an error if the whole stream has ended. */
   close(error?: MillraceError): void {
     this.isOpen = false;
     for (const { resolve, reject } of this.#waiters.splice(0)) {

@@ -57,7 +57,7 @@ export class StreamSubscription extends StreamCredits implements JobSubscription
     this.#parts.onJobs(jobs, waiting);
   }
 
-  /** Acts on the gateway's word that the subscription is open, refused or closed. */
+  /** Handles the gateway's message that the subscription is open, refused or closed. */
   update(message: Subscribed): void {
     if (message.active) {
       this.isOpen = true;

@@ -109,7 +109,7 @@ export function creationCommands(transport: Transport): Pick<InstanceCommands, '
   return { createInstance, createInstances: (requests, options) => createMany(transport, requests, options) };
 }
 
-/** No async function, whose frame would keep the request and its variables until the answer. */
+/** Not an async function, because its frame would keep the request and its variables alive until the response. */
 function create(
   transport: Transport,
   joined: JoinedCreations<CreatedInstance>,

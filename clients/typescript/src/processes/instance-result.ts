@@ -26,14 +26,14 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
   const timeoutMs = parseDuration(timeout);
   const untilMs = performance.now() + timeoutMs;
   const request = { processInstanceKey: keyToWire(key), waitMs: 0n, acceptsFailed: true, explain: false };
-  // A deadline of the caller's own must leave time for the answer.
+  // Wait in slices of at most half the caller's deadline, so that each response arrives in time.
   const sliceMs = Math.min(WAIT_MS_MAX, parseDuration(ofCall.deadline ?? transport.deadline ?? 2 * WAIT_MS_MAX) / 2);
   const waitMs = (): number => Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), sliceMs)));
-  // A program that only looks may do so often, and must not pay for queries.
+  // Asking why there is no result costs the broker queries. So skip it for callers that only check, which they may do often.
   const wantsCause = timeoutMs > 0 && sliceMs > EXPLAIN_MS_MAX;
   const renew = (): void => {
     request.waitMs = BigInt(waitMs());
-    // A call that ends shortly before the timeout can turn out to be the last one.
+    // Only the last call needs the explanation, but any call that ends shortly before the timeout may be the last.
     request.explain = wantsCause && untilMs - performance.now() <= sliceMs + EXPLAIN_MS_MAX;
   };
   let explanation: string | undefined;
@@ -65,7 +65,10 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
   throw outage ?? new MillraceError('DEADLINE_EXCEEDED', reason, { retryable: true, details: { method, reason } });
 }
 
-/** The retries of one call have run out. With only one attempt, the caller has turned them off, and nothing has paused between calls. */
+/**
+ * Whether the retries of one call have run out, so the loop may go on. After a single attempt it must not: the caller has turned retries
+ * off, and the loop would spin without a backoff.
+ */
 function isOutage(error: unknown): error is MillraceError {
   return error instanceof MillraceError && error.retryable && (error.details.attempts ?? 1) > 1;
 }

@@ -41,7 +41,7 @@ export class JoinedCreations<R> {
   readonly #transport: Transport;
   readonly #answers: Answers<R>;
   #isMillrace = false;
-  /** A gateway or a proxy does not let such calls through. */
+  /** Set when a gateway or proxy has refused the batch call. From then on, each creation is sent alone. */
   #isRefused = false;
   readonly #join = joinTurn<Waiting<R>>(
     ({ instance }) => instance.variables.length,
@@ -64,7 +64,7 @@ export class JoinedCreations<R> {
 
   async #sendAlone(instance: WireCreate, options?: CallOptions): Promise<R> {
     const answer = await sendWithTrailer(this.#transport, CALLS.createProcessInstance, instance, options);
-    // Only Millrace tells positions.
+    // Only Millrace returns log positions, so they show that the gateway has the batch call.
     this.#isMillrace = answer.positions.length > 0;
     return this.#answers.createdOf(answer, answer.positions);
   }

@@ -129,7 +129,7 @@ export function createMessageCommands(api: Api): MessageCommands {
           const { messageKey, tenantId, positions } = await api.publishMessageOnce(request, options);
           return { messageKey, tenantId, positions };
         } catch (error) {
-          // Zeebe has only its own call.
+          // Zeebe lacks this call. Without a request id, fall back to its plain PublishMessage.
           if (requestId !== undefined || !MillraceError.is(error) || error.code !== 'UNIMPLEMENTED') throw error;
         }
       }

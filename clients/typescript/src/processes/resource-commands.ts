@@ -170,7 +170,7 @@ export function createResourceCommands(transport: Transport, api: Api): Resource
     },
     async deleteResource({ resourceKey, operationReference, deleteHistory }, options) {
       const message = { resourceKey: keyToWire(resourceKey), operationReference, deleteHistory };
-      // Programs get the response as the wire has it, where the type of a batch operation is a number.
+      // Bypass the generated conversion: this method returns the raw response, in which the type of a batch operation is a number.
       return sendWithTrailer(transport, CALLS.deleteResource, message, options);
     },
     async evaluateDecision(request, options) {

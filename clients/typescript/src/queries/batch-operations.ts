@@ -1,4 +1,7 @@
-/** Actions with many instances or incidents, which the broker works on by itself. */
+/**
+ * Batch operations: one action, such as cancel or migrate, on all instances or incidents that match a filter. The broker carries it out in
+ * the background. A "move" takes running instances to another cluster behind the same proxy.
+ */
 
 import type { CallOptions } from '../options.ts';
 import { checkNestedConditions } from '../values/conditions.ts';
@@ -30,7 +33,7 @@ export interface BatchRequest {
   readonly incidentKeys?: readonly IncidentKey[];
   /** Only the first ones, the oldest first. */
   readonly limit?: number;
-  /** What belongs to the type. */
+  /** Parameters of the action. Each comment names the `type` that a parameter belongs to. */
   readonly plan?: {
     /** Any type: most items per second in each cluster, a whole number from 1 on. Default: as many as the broker has room for. */
     readonly rate?: number;
@@ -48,7 +51,7 @@ export interface BatchRequest {
     readonly variables?: object;
     /** MOVE_PROCESS_INSTANCE, which needs the permission `administer`: the cluster whose root instances move. */
     readonly sourceClusterId?: number;
-    /** Default: for each instance the owner of its business id, or else any other active cluster. */
+    /** Default: for each instance, the cluster that its business id is routed to, or else any other active cluster. */
     readonly targetClusterId?: number;
     /** Also moves instances that wait for a signal. They can miss one that is broadcast meanwhile, or get it twice. */
     readonly allowsSignals?: boolean;
@@ -57,7 +60,7 @@ export interface BatchRequest {
     /** Then moves the buffered messages of the source, which must be draining. */
     readonly withMessages?: boolean;
   };
-  /** The person who asks, where the broker does not know. It is noted with every command. */
+  /** The person on whose behalf the request is made, for when the broker cannot tell. It is recorded with every command. */
   readonly actor?: string;
 }
 
@@ -113,7 +116,7 @@ export interface BatchOperations {
   items(request?: SearchRequest<BatchOperationItem, FieldFilter<BatchOperationItem>>): SearchResult<BatchOperationItem>;
 }
 
-/** `items`: searches them. */
+/** Creates the operations. `items` is the search function for their items. */
 export function createBatchOperations(settings: RestSettings, items: BatchOperations['items']): BatchOperations {
   /** Where the latest command of this client was written: the next query waits until the gateway knows it. */
   let after: Readonly<Record<string, string>> = {};

@@ -1,4 +1,7 @@
-/** Erases the data of one customer. The broker does one step with each call, and this repeats it. */
+/**
+ * Erases the data of one customer, as for a GDPR request. Each call makes the broker do one step, such as cancelling or deleting the
+ * matching instances. This file repeats the call until it gets a receipt, and then waits until the brokers have rewritten their files.
+ */
 import { setTimeout as wait } from 'node:timers/promises';
 import { MillraceError } from '../errors/errors.ts';
 import { type Duration, parseDuration } from '../values/duration.ts';
@@ -17,7 +20,9 @@ export interface ErasureRequest {
   readonly tenantId?: string | undefined;
   /** Also instances whose business id is the value, messages whose correlation key is, and decisions with such an input. */
   readonly includesIds?: boolean | undefined;
-  /** Also the instances of `sharedInstanceKeys`, and the messages and schedules that name others, too. */
+  /**
+   * Also erases what is shared with other customers: the instances of `sharedInstanceKeys`, and messages and schedules that name others.
+   */
   readonly includesShared?: boolean | undefined;
   /** Also instances that have the value only in a step's result, or behind the variable's name in a log line or an error. */
   readonly includesMentions?: boolean | undefined;
@@ -25,13 +30,13 @@ export interface ErasureRequest {
   readonly isDryRun?: boolean | undefined;
   /** Longest wait until all brokers have rewritten their files. Default: 10m. */
   readonly timeout?: Duration | undefined;
-  /** The person who asks, where the broker does not know. */
+  /** The person on whose behalf the request is made, for when the broker cannot tell. */
   readonly actor?: string | undefined;
 }
 
-/** What an erasure has found, as it was before. */
+/** What an erasure has found, in the state before it was erased. */
 export interface Erasure {
-  /** With their callers and called instances, and their histories before a move. */
+  /** The matching instances, with their callers, their called instances, and their histories from before a move between clusters. */
   readonly instances: readonly {
     readonly processInstanceKey: ProcessInstanceKey;
     readonly processDefinitionId: string;
@@ -44,7 +49,7 @@ export interface Erasure {
   readonly sharedInstanceKeys: readonly ProcessInstanceKey[];
   /** Evaluations of decisions without an instance. */
   readonly evaluationCount: number;
-  /** What stays, and what `includesIds` would add. */
+  /** How many items remain that the option `includesIds` would also erase. */
   readonly sameIdCount: number;
   /** Longer or differently spelled paths at which others have the value, such as `order.customerId`. They stay. */
   readonly otherPaths: readonly string[];
@@ -54,9 +59,9 @@ export interface Erasure {
   readonly seesAllTenants?: boolean | undefined;
   /** The tenant that was named, or else the one that had the matches. */
   readonly tenantId?: string | undefined;
-  /** What `clusterIdentity` gives for the searched clusters and their fleet. */
+  /** The unique ids of the searched clusters and of their fleet, as `client.clusterIdentity` returns them. */
   readonly clusterIdentities?: readonly string[] | undefined;
-  /** Instances that stay, and have a value that the codec has sealed for this id. */
+  /** Instances that remain, but hold a value that the codec has encrypted with this customer's key. */
   readonly sealedInstanceKeys?: readonly ProcessInstanceKey[] | undefined;
   /** Names each kind of data that exists and could not be searched, such as offloaded values. */
   readonly unsearched?: readonly string[] | undefined;
@@ -85,7 +90,7 @@ const FIELDS: NamesOf<ErasureRequest> = {
   timeout: true,
   actor: true,
 };
-/** An erasure takes three, unless instances are slow to end or new ones come. */
+/** The most calls. An erasure normally takes three, unless instances are slow to end or new ones keep coming. */
 const STEPS_MAX = 12;
 /** Least deadline of a step, which waits for a history that lags and reads all schedules, ms. */
 const STEP_MS = 300_000;
@@ -152,7 +157,7 @@ async function confirm(receipt: string, timeoutMs: number, settings: RestSetting
   }
 }
 
-/** The next request reports an abort. */
+/** Never rejects. If the signal aborts, the next request reports that. */
 function pause({ signal }: RestSettings): Promise<void> {
   return wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined);
 }

@@ -31,9 +31,12 @@ export interface ProcessInstance {
   readonly state: 'ACTIVE' | 'COMPLETED' | 'TERMINATED';
   /** Since when the instance, its process or a caller is suspended. */
   readonly suspendedDate?: string | null;
-  /** Only after a move: it runs on with this key, and is TERMINATED under the present one. `get` follows it there. */
+  /**
+   * Set if the instance was moved to another partition or cluster. It continues there under this key, and shows as TERMINATED under the old
+   * one. `get` follows the move.
+   */
   readonly movedToKey?: ProcessInstanceKey;
-  /** Only after a move: its key before, which its earlier history has. */
+  /** Set if the instance was moved here: its previous key, under which its earlier history is stored. */
   readonly movedFromKey?: ProcessInstanceKey;
   /** Whether the instance, or one that it called, has an open incident. */
   readonly hasIncident: boolean;
@@ -80,7 +83,7 @@ export interface Incident {
   readonly processDefinitionKey: ProcessDefinitionKey;
   readonly processDefinitionId: string;
   readonly processInstanceKey: ProcessInstanceKey;
-  /** The instance that nobody called; the one before if it was not called. */
+  /** The top of the chain of calling instances; equal to `processInstanceKey` if the instance was not called. */
   readonly rootProcessInstanceKey: ProcessInstanceKey | null;
   readonly elementId: string;
   readonly elementInstanceKey: ElementInstanceKey;
@@ -104,7 +107,7 @@ export interface JobState {
   readonly retries: number;
   readonly processDefinitionId: string;
   readonly processInstanceKey: ProcessInstanceKey;
-  /** The instance that nobody called; the one before if it was not called. */
+  /** The top of the chain of calling instances; equal to `processInstanceKey` if the instance was not called. */
   readonly rootProcessInstanceKey: ProcessInstanceKey | null;
   readonly elementId: string;
   readonly elementInstanceKey: ElementInstanceKey;
@@ -170,7 +173,7 @@ export interface JobFailures {
   readonly timeoutCount: number;
   /** The number of the attempt that runs or has completed the job, or else of the next one. Brokers up to 0.3.0 leave it out. */
   readonly attempt?: number;
-  /** It sleeps, or waits for a message or a call. Those brokers leave this out, too. */
+  /** Whether its handler sleeps, or waits for a message or a call. Brokers up to 0.3.0 leave it out. */
   readonly isParked?: boolean;
   /** Null after its end. */
   readonly phase?: 'WAITING' | 'RUNNING' | 'SLEEPING' | 'BACKING_OFF' | 'STOPPED' | null;
@@ -179,7 +182,7 @@ export interface JobFailures {
   readonly elementInstanceKey: ElementInstanceKey;
 }
 
-/** The latest progress of a job. One that has only logged has null in its place. */
+/** The latest progress of a job. For a job that has only logged lines, `done`, `of` and `message` are null. */
 export interface JobProgress {
   readonly jobKey: JobKey;
   readonly done: number | null;

@@ -121,7 +121,7 @@ type Read<T> = (item: T) => T;
 
 const same = <T>(item: T): T => item;
 
-/** Programs switch over three states, and take any other than ACTIVE for the end of the instance. */
+/** Maps SUSPENDED to ACTIVE, because programs expect three states and take any other than ACTIVE to mean that the instance has ended. */
 function readInstance(instance: ProcessInstance): ProcessInstance {
   return (instance.state as string) === 'SUSPENDED' ? { ...instance, state: 'ACTIVE' } : instance;
 }

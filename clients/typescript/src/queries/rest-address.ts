@@ -15,8 +15,8 @@ export interface RestGateway {
 }
 
 /**
- * The address of a REST API that answers. Without a `given` one, it is that of a gateway that answers;
- * one that does not know its port is taken to have the usual one.
+ * Finds and caches the address of the REST API. Unless one is `given`, it asks a gateway over gRPC for its REST port. A gateway that lacks
+ * that call is assumed to use 8080.
  */
 export class RestAddress {
   readonly #transport: GrpcTransport;
@@ -48,7 +48,9 @@ export class RestAddress {
     if (!this.#isGiven && address === this.#address) this.#found = undefined;
   }
 
-  /** Calls `abandon` when the gateway behind an address has fallen silent and another one answers. The result ends the watch. */
+  /**
+   * Calls `abandon` when the gateway behind an address stops responding and another one answers. Returns a function that stops watching.
+   */
   watch(address: string, abandon: (reason: string) => void): (() => void) | undefined {
     const target = this.#targets.get(address);
     return target === undefined ? undefined : this.#transport.watch(target, abandon);

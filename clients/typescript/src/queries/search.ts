@@ -69,7 +69,10 @@ export interface Freshness {
 /** A cluster that is not in an answer. */
 export interface MissingCluster {
   readonly clusterId: number;
-  /** `unavailable`: only in a `partial` answer. Queries never cover a `foreign` cluster, or one that is declared `lost`. */
+  /**
+   * `unavailable`: only in a `partial` answer. Queries never cover a `foreign` cluster (one that speaks only Zeebe's protocol), or one that
+   * an operator has declared `lost`.
+   */
   readonly cause: 'unavailable' | 'foreign' | 'lost';
 }
 

@@ -1,4 +1,6 @@
-/** Counts that the gateway has ready: each is asked about something and has items. */
+/**
+ * The types of `client.statistics`: predefined aggregate queries. For each, `about` is its parameters and `item` is one row of its result.
+ */
 import type { Freshness } from './search.ts';
 
 /** The answer to a query for counts. */
@@ -23,7 +25,7 @@ export interface Statistics {
       readonly processInstanceCount: number;
       readonly firstCreationTime: string;
       readonly lastCreationTime: string;
-      /** When the element completed last in any instance. After the incidents: it works again. */
+      /** When the element last completed in any instance. If that is later than the incidents, the element works again. */
       readonly lastCompletionTime: string | null;
       /** The message with a # for each number and each hexadecimal id. */
       readonly errorPattern: string;
@@ -63,7 +65,7 @@ export interface Statistics {
       readonly oldestCreationTime: string | null;
     };
   };
-  /** What became of the steps that a batch operation has tried again, as far as is known now. One item. */
+  /** The results so far of the elements that a batch operation has retried. There is one item. */
   readonly retries: {
     readonly about: { readonly batchOperationKey?: string };
     readonly item: { readonly wentOn: number; readonly failedAgain: number /** Still at the step. */; readonly waiting: number };
@@ -78,7 +80,7 @@ export interface Statistics {
       readonly elementName: string;
     };
   };
-  /** The runs of each element of a process definition or of one instance. */
+  /** Counts of the element instances of each element, in a process definition or in one instance. */
   readonly elements: {
     readonly about: { readonly processDefinitionKey?: string; readonly processInstanceKey?: string; readonly filter?: object };
     readonly item: {
@@ -86,7 +88,7 @@ export interface Statistics {
       readonly active: number;
       readonly completed: number;
       readonly canceled: number;
-      /** Runs with an open incident. */
+      /** Element instances with an open incident. */
       readonly incidents: number;
       /** Sum of the times of all completed ones, ms. */
       readonly completedMs: number;

@@ -1,8 +1,11 @@
-/** Warns when an id drops new work that no run will do. A program that sets `ifExists` or `keepId` has chosen that. */
+/**
+ * Warns when `enqueue` drops a job as a duplicate of an existing one (a "run") that will probably not do the new work: the run has ended or
+ * failed, or a handler in this process is already working on it. Callers that set `ifExists` or `keepId` chose this, and get no warning.
+ */
 import { channel } from 'node:diagnostics_channel';
 import type { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
 
-/** A worker sets `isHeld` of the message if one of its handlers works on the run with that `key`. */
+/** Workers in this process subscribe to this channel. They set a message's `isHeld` if a handler is working on the run with its `key`. */
 const workers = channel('millrace:held-run');
 
 const CAUSES = {
@@ -12,7 +15,7 @@ const CAUSES = {
 
 const warned = new Set<keyof typeof CAUSES>();
 
-/** Call it for an answer with `repeated`. Each cause is named once in a process. */
+/** Call it for a response that reports a duplicate (`repeated`). Each cause is warned of once in a process. */
 export function warnOfDroppedWork(
   { type, ifExists, keepIdMs }: EnqueueJobRequest,
   { stopped, processInstanceKey }: EnqueueJobResponse,

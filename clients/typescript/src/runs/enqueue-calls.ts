@@ -1,4 +1,10 @@
-/** Sends jobs: alone, or with the others of a list or of one turn of the event loop. Each has a request id, so it is safe to repeat. */
+/**
+ * Implements `enqueue` and `enqueueAll`. Jobs that are enqueued in the same turn of the event loop, or in one list, are sent in batches.
+ *
+ * Every job has a request id, by which the broker deduplicates retries. A group of up to 100 jobs shares one, and `requestPart` tells them
+ * apart. A request id that the program supplies is "lasting": the broker remembers it for 24 hours. A job's `id` is something else: it
+ * deduplicates jobs across calls, by the rule `ifExists`. An enqueued job is called a run.
+ */
 
 import { randomUUID } from 'node:crypto';
 import {
@@ -43,11 +49,11 @@ import { checkedQueue } from './queue-names.ts';
 const ENQUEUE = withFastWire(CALLS.enqueueJob, EnqueueJobRequest);
 const ENQUEUE_MANY = withFastWire(CALLS.enqueueJobs, EnqueueJobsRequest, EnqueueJobsResponse);
 
-/** In the order of the contract. */
+/** In the order of the protobuf enum. */
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
-/** The request part of a job whose request id is the program's. */
+/** The `requestPart` of a job with a lasting request id. The gateway ignores the added 2000, so it counts as part 0. */
 const LASTING_PART = 2_000;
-/** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
+/** The most groups in one call of `enqueueAll`. Each call waits for a commit, so larger calls are faster. */
 const GROUPS_PER_CALL_MAX = 5;
 
 const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, requestId: true, at: true, tags: true, sequence: true };
@@ -71,7 +77,8 @@ type Run = JobRun<never>;
 type Item = { readonly request: EnqueueJobRequest };
 
 const lengthOf = ({ request }: Item): number => request.variables.length;
-// Items of one call are retried in any order, but the last input must win, and a sequence keep its order.
+// Whether two jobs must go in separate calls. Items of one call are retried in any order, but the last input for an id must win, and the
+// jobs of a `sequence` must keep their order.
 const replaces = ({ request: a }: Item, { request: b }: Item): boolean =>
   a.sequence === undefined
     ? (a.debounceMs > 0 || overridesId(a) || overridesId(b)) && a.id === b.id && a.type === b.type
@@ -136,7 +143,10 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
   return runs;
 }
 
-/** Each item settles its place in `runs`; an invalid one does so now. A promise for each would cost as much as its JSON. */
+/**
+ * Builds the requests. Each item writes its result into its own index of `runs`, and an invalid one does so at once. A promise for each
+ * item would cost as much as serializing it.
+ */
 async function validItems(items: readonly EnqueueItem[], runs: (Run | MillraceError)[], transport: Transport): Promise<Listed[]> {
   const listed: Listed[] = [];
   const checks: Promise<void>[] = [];
@@ -199,7 +209,7 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
         if (!mayRetry(error, true)) reject(error);
         else retries.push(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)).then(resolve, reject));
       }
-      // A broker that refuses work gets the retries of one group at a time.
+      // Finish one group's retries before the next group's, so as not to flood a broker that is refusing work.
       await Promise.all(retries);
     }
     return retries.length === 0;
@@ -209,7 +219,10 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
   }
 }
 
-/** While no try can have been written, each has a new request id: that leads past a partition or a cluster that is down. */
+/**
+ * Sends one job. As long as no try can have been written, each gets a new request id. The id decides the routing, so a new one can lead
+ * past a partition or cluster that is down.
+ */
 async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isUnwritten = true): Promise<Run> {
   const renew = (): void => void (isUnwritten && identify(request, randomUUID(), 0));
   const failed = (error: MillraceError): void => {
@@ -225,13 +238,16 @@ async function sendAlone(transport: Transport, request: EnqueueJobRequest, optio
   }
 }
 
-/** A job with a request id of the program keeps it, and is its only part. */
+/** Sets the request id and part. A lasting request id is kept, and is not shared with other jobs. */
 function identify(request: EnqueueJobRequest, requestId: string, part: number): void {
   if (request.lastingRequest !== true) request.requestId = requestId;
   request.requestPart = request.lastingRequest === true ? LASTING_PART : part;
 }
 
-/** A new call of the program has a new request id. So only an id, or a request id of its own, makes it harmless after an unknown outcome. */
+/**
+ * Marks an error as not retryable if the job may have been written and a new `enqueue` could duplicate it. A new call gets a new request
+ * id, so only a job `id` or a lasting request id makes it safe.
+ */
 function finalError(thrown: unknown, request: EnqueueJobRequest, isUnwritten: boolean): MillraceError {
   const error = MillraceError.from(thrown);
   return isUnwritten || request.lastingRequest === true || (request.id !== '' && !overridesId(request)) || !error.retryable
@@ -246,8 +262,8 @@ function runOf(request: EnqueueJobRequest, answer: EnqueueJobResponse, positions
 }
 
 /**
- * Checks the JSON text, since a worker gets nothing else. Throws, or returns a promise if the schema does. So calls with the usual
- * schemas keep their order.
+ * Validates the input as JSON, which is all that a worker will get. It stays synchronous and throws, unless the schema is async. So with
+ * the usual schemas, calls keep their order.
  */
 export function checkInput(job: string | JobDefinition<unknown, unknown, unknown>, variables: string): Promise<void> | undefined {
   if (typeof job === 'string' || job.input === undefined) return undefined;
@@ -291,14 +307,17 @@ export function requestOf(job: Job, variables: object | undefined, own: EnqueueO
   return request.options.edition === 0 ? request : withLatestWinning(request);
 }
 
-/** The wire has an empty text for none, so an empty one is refused. */
+/** Rejects an empty string, which on the wire would mean that there is no value. */
 function optionalText(what: string, text: unknown): string {
   if (text === undefined) return '';
   if (typeof text === 'string' && text !== '') return text;
   throw invalidArgument(`Expected ${what} that is a text and not empty, but got ${text === '' ? "''" : typeof text}`);
 }
 
-/** The broker has one pending run for AFTER with a debounce. A longest wait of 0 stands for a debounce that takes no time. */
+/**
+ * Gives a debounce and `ifExists: 'after'` the same behaviour: an id has at most one pending run, which gets the latest input. The broker
+ * does that for AFTER with a debounce, so each gets the other added. A `debounceMaxMs` of 0 stands for a debounce without a wait.
+ */
 function withLatestWinning(request: EnqueueJobRequest): EnqueueJobRequest {
   if (request.debounceMs > 0n) return overridesId(request) ? request : { ...request, ifExists: IfExists.IF_EXISTS_AFTER };
   return request.ifExists === IfExists.IF_EXISTS_AFTER ? { ...request, debounceMaxMs: request.debounceMaxMs ?? 0n } : request;
@@ -313,13 +332,16 @@ function dueToWire(delay: EnqueueOptions['delay'], at: EnqueueOptions['at']): Pi
   return { delayMs: delayMs < 0n ? 0n : delayMs, atMs: at === undefined ? undefined : timeToWire(at, 'at') };
 }
 
-/** The rule of a definition is for those of its jobs that have an id. */
+/** The `ifExists` of a job definition applies only to jobs that have an id. */
 function ifExistsToWire(own: EnqueueOptions, defaults: EnqueueOptions): IfExists | undefined {
   const rule = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
   return rule === undefined ? undefined : (numberOf('ifExists', IF_EXISTS, rule) as IfExists);
 }
 
-/** The end is always explicit, because the wire takes an absent one for an incident. */
+/**
+ * Always sends `failWhenExhausted`, because the broker takes an absent value to mean an incident. Format 0 is that of earlier SDK releases,
+ * whose default was an incident.
+ */
 export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions, format = FORMAT): JobOptions {
   const chosen = own.onExhausted ?? defaults.onExhausted;
   const onExhausted = chosen ?? (format === 0 ? 'incident' : 'fail');

@@ -1,4 +1,7 @@
-/** Jobs without a deployment: their definitions, and the commands that enqueue them and wait for results. Millrace only. */
+/**
+ * `defineJob`, and the types of the commands that enqueue jobs and wait for their results. Such a job needs no BPMN model, and is called a
+ * "run". The broker treats it as a process instance with one task. Millrace only.
+ */
 
 import { invalidArgument, type MillraceError } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
@@ -22,7 +25,7 @@ export interface JobDefaults {
   readonly priority?: number | undefined;
   /** Time until workers get the job; a negative one means now. A number over 50 years is refused: see `at`. Default: none. */
   readonly delay?: Duration | undefined;
-  /** Needs an `id`. The job waits so long; a call with its id meanwhile replaces its input, and the wait begins anew. */
+  /** Needs an `id`. The job waits this long. Another call with the same id meanwhile replaces its input, and restarts the wait. */
   readonly debounce?: Duration | undefined;
   /** How long the `id` stays taken after the end. Default: '24h'. It does not apply with `debounce`. */
   readonly keepId?: Duration | undefined;
@@ -60,11 +63,14 @@ export interface EnqueueOptions extends JobDefaults {
   readonly at?: Date | number | string | undefined;
   /** For the filters of `client.runs`. At most 10, each of 1 to 100 characters without control characters. */
   readonly tags?: readonly string[] | undefined;
-  /** Runs with one value, of any job type, run one at a time in the order of their confirmation. An `id` counts within it. */
+  /**
+   * Runs with the same sequence name, of any job type, run one at a time in the order in which the broker confirmed them. An `id` is then
+   * unique only within the sequence.
+   */
   readonly sequence?: string | undefined;
 }
 
-/** A job type with its defaults. Handlers get `In` and return `Out`; `enqueue` takes `Given`, which an input schema makes `In` of. */
+/** A job type with its defaults. Handlers get `In` and return `Out`. `enqueue` takes `Given`, which the input schema converts to `In`. */
 export interface JobDefinition<In = Variables, Out = Variables, Given = In> {
   readonly type: string;
   readonly defaults: JobDefaults;
@@ -124,7 +130,7 @@ export interface EnqueueCommands {
   ): Promise<readonly (JobRun<Out> | MillraceError)[]>;
   /**
    * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end.
-   * Nothing is `undefined`. Errors:
+   * A handler that returned nothing gives `undefined`. Errors:
    * FAILED_PRECONDITION with `details.incident` or `details.failure`; ABORTED after a cancellation; DEADLINE_EXCEEDED after `timeout`,
    * with what it waits for; NOT_FOUND when the history does not have it; UNIMPLEMENTED when the broker keeps no history.
    *

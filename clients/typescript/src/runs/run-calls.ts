@@ -1,4 +1,4 @@
-/** Sends the calls of `client.runs`. */
+/** Implements `client.runs`, which reads, cancels, retries and deletes runs: jobs that were enqueued, scheduled or called. */
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
@@ -25,7 +25,7 @@ import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, 
 
 const { RunsService: service } = wire;
 
-/** In the order of the contract. */
+/** In the order of the protobuf enum. */
 const STATES: readonly RunState[] = ['delayed', 'waiting', 'running', 'sleeping', 'retrying', 'completed', 'failed', 'canceled'];
 const FILTER_NAMES: NamesOf<RunFilter> = { job: true, queue: true, state: true, tags: true, before: true, tenantId: true };
 const PAGE_SIZE = 250;
@@ -43,7 +43,7 @@ export function runCalls(transport: Transport, api: Api): Runs {
       if (rate !== undefined && !(Number.isInteger(rate) && rate >= 1))
         throw invalidArgument(`Expected a whole number of runs per second from 1 in 'rate', but got ${rate}`);
       const pageSize = Math.min(rate ?? 0, PAGE_SIZE);
-      // The generated calls refuse these, which here stand for a condition that was left out.
+      // Drop undefined members and empty lists. Here they stand for conditions that were left out, but `client.api` would refuse them.
       const filter = Object.fromEntries(
         Object.entries(filterOf(given, transport)).filter(([, one]) => (Array.isArray(one) ? one.length > 0 : one !== undefined)),
       );
@@ -143,7 +143,7 @@ async function send(
   checkNames('options of send', given, { ...CALL_OPTION_NAMES, orEnqueue: true, requestId: true });
   const { orEnqueue, requestId = randomUUID(), ...options } = given;
   if (typeof name !== 'string') throw invalidArgument(`Expected the name of the message before its data, but got ${typeof name}`);
-  // A gateway of 0.6.0 lets only this field reach a failed run.
+  // Send the name in `nameUnderEdition`, an alias of `name`. Older gateways deliver to a failed run only if that field is used.
   const names = { name: '', nameUnderEdition: name };
   const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), ...names, data: encodeVariables(data), requestId };
   if (orEnqueue !== undefined) {

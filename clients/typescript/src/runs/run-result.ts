@@ -1,4 +1,7 @@
-/** Reads the result of a run, which the broker keeps as an object: see docs/reference/jobs.md. */
+/**
+ * Restores the result of an enqueued job. The broker stores results as JSON objects, so a worker wraps any other value as `value`, and
+ * marks that case, or a handler that returned nothing, with the member `millrace:kind`.
+ */
 import type { Variables } from '../values/variables.ts';
 
 /** Returns what the handler has returned. */

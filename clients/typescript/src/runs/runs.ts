@@ -1,4 +1,7 @@
-/** The types of `client.runs`. Millrace only. */
+/**
+ * The types of `client.runs`. A run is a job that was enqueued, scheduled or called. Its journal records the durable steps of its handler,
+ * and the history is the broker's query database. Millrace only.
+ */
 
 import type { JobJournal, JournalEntry } from '../jobs/journal.ts';
 import type { CallOptions } from '../options.ts';
@@ -11,8 +14,8 @@ import type { JobDefinition, RunKey } from './job-definition.ts';
 export type RunState = 'delayed' | 'waiting' | 'running' | 'sleeping' | 'retrying' | 'completed' | 'failed' | 'canceled';
 
 /**
- * A key that a run has or had, an object with that key, or its job and id. Of several runs with one id, the newest is meant. Without
- * `sequence`, an id that no other run has finds the only open run with it in any sequence.
+ * Names a run: by a key that it has or had, by an object with that key, or by its job and id. If several runs have the id, the newest is
+ * meant. Without `sequence`, runs outside of sequences are searched first; failing that, the only open run with the id in any sequence.
  */
 export type RunRef<Out = Variables, Given = Variables> =
   | RunKey<Out>
@@ -75,7 +78,7 @@ export interface Run<Out = Variables, Given = Variables> extends RunSummary<Out>
 
 /** Something that a run has emitted, or a change of it. */
 export interface RunEvent {
-  /** As `after`, it continues behind this event. */
+  /** Pass it as `after` to continue after this event. */
   readonly cursor: string;
   /** `discard`: the code that has emitted `part` runs again, so drop that output. */
   readonly kind: 'state' | 'progress' | 'output' | 'discard';
@@ -87,7 +90,7 @@ export interface RunEvent {
   readonly step?: string | undefined;
   /** Of output: from 1. It is higher after a discard, and for each further job of a process instance. */
   readonly execution?: number | undefined;
-  /** Of output and discards: names what one try of a step has emitted, or the code between two steps. */
+  /** For output and discards: identifies the output of one try of a step, or of the code between two steps. */
   readonly part?: number | undefined;
 }
 
@@ -189,7 +192,9 @@ export interface Runs {
     data?: object,
     options?: SendOptions<NoInfer<Given>>,
   ): Promise<{ readonly key: RunKey<Out>; readonly enqueued: boolean }>;
-  /** What the handler of a run would be replayed with, as the broker stores it. NOT_FOUND when the run has ended. */
+  /**
+   * The journal and variables with which the run's handler would be replayed, as the broker stores them. NOT_FOUND if the run has ended.
+   */
   journal(
     ref: RunRef<unknown, unknown>,
     options?: CallOptions,

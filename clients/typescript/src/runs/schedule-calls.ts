@@ -16,13 +16,13 @@ import { checkInput, jobOptionsToWire, msOf } from './enqueue-calls.ts';
 import { checkedQueue } from './queue-names.ts';
 import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
 
-/** In the order of the contract. Its enums for settings begin with a value for the default. */
+/** In the order of the protobuf enums. Those for settings start with an extra value that means the default. */
 const OVERLAPS = ['skip', 'allow', 'queue', 'replace', 'auto'] as const;
 const MISSED = ['once', 'skip', 'all'] as const;
 const STATES = ['unknown', 'running', 'incident', 'completed', 'canceled', 'notStarted'] as const;
 const JOB_OPTIONS = ['attempts', 'backoff', 'priority', 'onExhausted', 'keep'] as const;
 const PAGE_SIZE = 500;
-/** Different warnings that a process emits. */
+/** The most distinct warnings that one process emits. */
 const WARNINGS_MAX = 100;
 
 const NAME_FIELDS: NamesOf<ScheduleName> = { id: true, tenantId: true };
@@ -37,7 +37,7 @@ export function scheduleCalls(transport: Transport, api: Api): Schedules {
   const nameOf = (given: string | ScheduleName, known: object = NAME_FIELDS, tenantId = transport.tenantId): wire.GetScheduleRequest => {
     const name = typeof given === 'string' ? { id: given } : given;
     if (typeof name?.id !== 'string') throw invalidArgument('Expected the id of a schedule, but got none');
-    // Programs pass on a schedule that they have got, with all its members.
+    // Skip the check for a schedule that the client has returned, which programs pass back with all its members.
     if (!('isPaused' in name)) checkNames('fields of a schedule', name, known);
     return { id: name.id, tenantId: name.tenantId ?? tenantId };
   };
@@ -160,7 +160,7 @@ function endOf({
   };
 }
 
-/** The first word is the default. Undefined for a word of a newer broker. */
+/** Converts an enum value. 'unspecified' means the first of `words`. A value that only a newer broker knows becomes undefined. */
 function wordOf<Word extends string>(words: readonly Word[], given: string): Word | undefined {
   return given === 'unspecified' ? words[0] : words.find((word) => word === given);
 }

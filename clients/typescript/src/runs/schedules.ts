@@ -1,4 +1,7 @@
-/** Schedules, which start a job or a process at their times. Millrace only: other gateways answer UNIMPLEMENTED. */
+/**
+ * The types of `client.schedules`. A schedule starts a job or a process at recurring times. Below, a "time" is one such occurrence, and a
+ * "run" is the job or instance that it starts. Millrace only: other gateways answer UNIMPLEMENTED.
+ */
 
 import type { CallOptions } from '../options.ts';
 import type { Duration } from '../values/duration.ts';
@@ -31,8 +34,8 @@ export interface ScheduleSettings
   /** At most 65,536 characters as JSON. Each run also gets `scheduledAt`: its time as ISO 8601 text in UTC. */
   readonly variables?: object | undefined;
   /**
-   * What a time does while the run before has neither ended nor failed for good. Default: 'auto', which queues it behind a run that is
-   * being retried, lets `missed` decide behind one that waits for a worker, and otherwise skips it.
+   * What happens to an occurrence while the previous run has neither ended nor failed for good. Default: 'auto', which queues it if that
+   * run is being retried, lets `missed` decide if that run waits for a worker, and otherwise skips it.
    */
   readonly overlap?: 'auto' | 'skip' | 'allow' | 'queue' | 'replace' | undefined;
   /** Which times start after an outage: the latest, none, or the latest 100. Default: 'once'. */
@@ -40,11 +43,11 @@ export interface ScheduleSettings
   /** Each run starts up to so much later than its time, but before the next time. Default: none. */
   readonly jitter?: Duration | undefined;
   /**
-   * No time is earlier, also in a backfill: a `Date`, milliseconds since 1970, or ISO 8601 text with an offset. A date alone, such as
+   * The earliest occurrence, also for a backfill: a `Date`, milliseconds since 1970, or ISO 8601 text with an offset. A date alone, such as
    * '2027-03-01', is that whole day in `timeZone`. Default: none.
    */
   readonly startAt?: Date | number | string | undefined;
-  /** No time is later. It has the forms of `startAt`. The schedule stays listed after its end. Default: none. */
+  /** The latest occurrence, in the same forms as `startAt`. The schedule stays listed after its end. Default: none. */
   readonly endAt?: Date | number | string | undefined;
   /** Pauses the schedule when a run fails for good, until `resume`. Default: false. */
   readonly pauseOnFailure?: boolean | undefined;
@@ -84,9 +87,9 @@ export interface Schedule extends ScheduleSettings {
         readonly endedAsFailed?: boolean | undefined;
       })
     | undefined;
-  /** Times that wait for the end of a run. */
+  /** Occurrences that are queued until a run ends. */
   readonly waiting: number;
-  /** Times that `overlap` has skipped since the last run began. */
+  /** Occurrences that `overlap` has skipped since the last run began. */
   readonly skipped: number;
 }
 
@@ -154,7 +157,7 @@ export interface Schedules {
    */
   list(request?: ListSchedulesRequest, options?: CallOptions): Promise<ScheduleList>;
   /**
-   * Stops the times of a schedule, and drops those that wait. Runs go on.
+   * Stops a schedule from starting runs, and drops its queued occurrences. Runs that have started continue.
    *
    * @example
    * await client.schedules.pause('ledger');

@@ -1,4 +1,11 @@
-/** Where `@millrace/codec` plugs into the client and the worker. Types only. */
+/**
+ * The interface through which `@millrace/codec` plugs into the client and the worker. Types only.
+ *
+ * The codec encrypts ("seals") chosen values, and moves large ones to an object store. In a `JobCodec`, `decode` reads the job's own
+ * variables, `open` reads any others, and `load` fetches offloaded values. `pack` and `unpack` convert to and from a JSON-safe form without
+ * encrypting. `redact` removes decrypted values from a string, and `isFinal` tells whether a retry is pointless. The entries are those of
+ * the job's journal, the record of its durable steps.
+ */
 import type { Client } from '../client.ts';
 import type { JournalEntry, NewJournalEntry } from '../jobs/journal.ts';
 import type { CallOptions } from '../options.ts';
@@ -40,7 +47,7 @@ export interface VariableCodec {
   readonly alsoFetched: readonly string[];
   /** Returns a copy of the client that encodes the variables of its commands and decodes their results. */
   wrapClient<C extends WrappableClient>(client: C): C;
-  /** `declared`: the variables that the task fetches, none for all. Undefined if it does not say what it reads. */
+  /** `declared` lists the variables that the task fetches: empty for all, and undefined if the task does not say. */
   openJob(declared: readonly string[] | undefined, tenantId?: string, client?: WrappableClient): JobCodec;
 }
 
@@ -53,7 +60,10 @@ export interface JobCodec {
   /** A codec of an earlier release lacks the optional methods. */
   sealText?(text: string, bytesMax?: number): string;
   isSealed?(name: string): boolean;
-  /** Throws or warns if a text that the broker must match has a sealed value of the job, or of variables that `encode` has returned. */
+  /**
+   * Throws or warns if a string that the broker must match, such as an error code, contains the plaintext of a sealed value: one of the
+   * job, or one in `encoded`, a result of `encode`.
+   */
   checkKeys?(keys: readonly string[], encoded?: object): void;
   /** Tells that the job has come with a journal, after its entries were decoded. */
   continueJournal?(): void;

@@ -1,4 +1,6 @@
-/** Keeps a value that a program lacks from widening a bulk call. */
+/**
+ * Guards bulk calls against a filter value that is accidentally undefined or empty. It would be ignored, so the call would match too much.
+ */
 import { invalidArgument } from '../errors/errors.ts';
 
 /** Throws INVALID_ARGUMENT for a member that is present but undefined or null, or is an empty list. On the wire, those are no condition. */

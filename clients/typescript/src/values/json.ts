@@ -26,8 +26,8 @@ export type Jsonified<T> = unknown extends T
                 };
 
 /**
- * Finds so many digits where a number can begin, and so passes over most hashes and ids in strings. The digits are written out, because
- * V8 then skips ahead in the text. With a count in braces, the search took nine times as long.
+ * Matches a run of this many digits at a place where a number can begin, so it skips most hashes and ids inside strings. The `\d` is
+ * repeated literally, which lets V8 skip ahead in the text. With a count in braces, the search took nine times as long.
  */
 const numberWith = (digits: number): RegExp => new RegExp(`(?:^|[\\s:,[-])${'\\d'.repeat(digits)}`);
 const MANY_DIGITS = numberWith(16);
@@ -58,14 +58,13 @@ export function parseJson(text: string): unknown {
  * stringifyJson({ id: 12345678901234567890n }); // '{"id":12345678901234567890}'
  */
 export function stringifyJson(value: unknown): string | undefined {
-  // Where somebody taught bigint to be a string, JSON.stringify would not notice that digits turn
-  // into text.
+  // If the program has patched `BigInt.prototype.toJSON`, JSON.stringify would silently write bigints as strings.
   if ('toJSON' in BigInt.prototype) return stringifyDigits(value);
   try {
     const text = JSON.stringify(value);
     return TWENTY_DIGITS.test(text) ? stringifyDigits(value) : text;
   } catch (error) {
-    // A cycle fails there again, with its own message.
+    // A TypeError means a bigint or a cycle. A cycle fails again in `stringifyDigits`, with its own message.
     if (error instanceof TypeError) return stringifyDigits(value);
     throw error;
   }

@@ -40,8 +40,8 @@ const JOB_FIELDS: NamesOf<Job & { readonly cluster: string }> = {
 /** Every job has this field, and no request has it. */
 const JOB_MARK: keyof Job = 'listenerEvent';
 /**
- * One of these is in everything else that the client returns, such as an instance of a search. A newer gateway may
- * add fields to these objects, so all names are allowed beside them.
+ * Every other object that the client returns, such as a search result, has one of these fields. A request that has one is not checked,
+ * because a newer gateway may add fields to such objects.
  */
 const ANSWER_MARKS = ['positions', 'processDefinitionId', 'resourceName', 'decisionRequirementsId', 'healthReason', 'failureCount'];
 
@@ -61,8 +61,8 @@ export function checkNames(what: string, given: object, known: object, remedy = 
 }
 
 /**
- * The same for a function that programs also use as a callback, as in `process.once('SIGTERM', client.close)`. Signals
- * pass texts, and frameworks objects with functions. Such arguments are no options.
+ * Like {@link checkNames}, for a function that is also used as a callback, as in `process.once('SIGTERM', client.close)`. It ignores
+ * arguments that cannot be options: a signal's name, or a framework's object with methods.
  */
 export function checkNamesOfCall(what: string, given: object, known: object): void {
   if (typeof given === 'object' && Object.values(given).every((value) => typeof value !== 'function')) checkNames(what, given, known);

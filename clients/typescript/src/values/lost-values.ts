@@ -45,7 +45,7 @@ export function lostValue(value: unknown, countsAsError?: (value: object) => boo
   return typeof value === 'symbol' ? here('a symbol: use a string') : undefined;
 }
 
-/** Each job passes here, so the path is put together only on the way back from a find. */
+/** This runs for every job, so the path is built only while returning from a lost value. */
 function lostInObject(value: object, countsAsError?: (value: object) => boolean): LostValue | undefined {
   if (Array.isArray(value)) {
     for (let index = 0; index < value.length; index++) {

@@ -3,7 +3,7 @@
  */
 import type { PositionToken as WireToken } from '@millrace/proto/v1/position';
 
-/** Metadata behind an answer of Zeebe's service: `partition=position`. */
+/** The trailing metadata in which Millrace adds positions to the responses of Zeebe's service, as `partition=position`. */
 export const POSITION_FIELD = 'millrace-position';
 
 /** A position in the log of one partition. */

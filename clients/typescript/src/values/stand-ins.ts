@@ -1,10 +1,13 @@
-/** Replaces the errors in variables by what JSON can hold. */
+/**
+ * Replaces `Error` objects inside variables with plain objects ("stand-ins"), because JSON would write an error as `{}`. A stand-in has the
+ * error's name, message, causes and data members, but no credentials of an HTTP request.
+ */
 import { parseJson, stringifyJson } from './json.ts';
 import { pathOfMember, problemOfInstance, tagOf } from './lost-values.ts';
 
-/** Errors inside one error that keep their members. Errors that refer to each other would multiply without a limit. */
+/** The most nested errors within one error that keep their members. Errors that refer to each other would multiply without a limit. */
 const INNER_ERRORS_MAX = 1_000;
-/** An error that lies inside more objects of another one has only its name and message. */
+/** An error that is nested more deeply inside another keeps only its name and message. */
 const ERROR_DEPTH_MAX = 16;
 const CREDENTIAL_HEADER = /authorization|cookie|api-?key|secret|token$/i;
 const BOXES: ReadonlySet<string> = new Set(['Number', 'String', 'Boolean', 'BigInt']);
@@ -20,7 +23,7 @@ interface Place {
   readonly onReplaced: (path: string) => void;
 }
 
-/** A copy with plain objects for errors. Outside of errors, other lost values stay and a cycle throws. */
+/** Returns a copy in which errors are plain objects. Outside of errors, other values that JSON cannot hold are kept, and a cycle throws. */
 export function withStandIns(variables: object, onReplaced: Place['onReplaced']): unknown {
   return copyOf(variables, { key: '', path: '', parents: [], onReplaced });
 }
@@ -66,13 +69,15 @@ function copyOfError(error: Members, place: Place): unknown {
   return Object.fromEntries([...keys].map((key) => [key, dataOf(source, { ...inside, key, path: place.path + pathOfMember(key) })]));
 }
 
-/** A library chooses the members of its errors, so none of them may fail the call. */
+/**
+ * Copies one member of an error, or leaves it out if it cannot be serialized. Libraries choose these members, so none may fail the call.
+ */
 function dataOf(error: Members, place: Place): unknown {
   try {
     const text = stringifyJson(copyOf(error[place.key], place));
     return text === undefined ? undefined : parseJson(text);
   } catch {
-    // The whole member is left out: what remains of a request or a socket without its cycles has credentials.
+    // Drop the whole member, not just its cycles: it is typically a request or a socket, which holds credentials.
     return undefined;
   }
 }

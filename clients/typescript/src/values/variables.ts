@@ -22,7 +22,7 @@ export function encodeVariables(variables: object | undefined): string {
 
 /**
  * Writes variables as the commands of a client do: like {@link encodeVariables}, but an `Error` becomes its name, message,
- * causes and data members. The first causes the process warning millrace-value-replaced.
+ * causes and data members. The first such error emits the process warning millrace-value-replaced.
  */
 export function encodeVariablesLeniently(variables: object | undefined): string {
   return encode(variables, true);
@@ -87,7 +87,7 @@ function exactTextOf(variables: unknown, countsAsError?: (value: object) => bool
   return text;
 }
 
-/** Most variables need no stand-in, and are not copied. */
+/** Tries plain serialization first, and copies the variables to replace their errors only if that fails. */
 function lenientTextOf(variables: object): string | undefined {
   try {
     return exactTextOf(variables, writesRequest);

@@ -1,14 +1,15 @@
-/** Checks the words and times that jobs, runs and schedules take, and converts them for the contract. */
+/** Validates the enum values, times and string lists in the options of jobs and schedules, and converts them for the protobuf messages. */
 import { invalidArgument } from '../errors/errors.ts';
 
-/** The place of a word from 1, and 0 for none. */
+/** The protobuf number of an enum value: its position in `words` from 1, or 0 for undefined. Throws for an unknown value. */
 export function numberOf(name: string, words: readonly string[], word: string | undefined): number {
   if (word === undefined || words.includes(word)) return words.indexOf(word ?? '') + 1;
   throw invalidArgument(`Expected '${name}' to be one of ${words.join(', ')}, but got '${word}'`);
 }
 
 /**
- * A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. `Date` puts February 30 into March.
+ * Converts a time to ms since the epoch. A date alone begins at 00:00 UTC. It rejects a time of day without an offset, which would depend
+ * on the machine's zone, and a date such as February 30, which `Date` would move into March.
  *
  * @internal
  */
