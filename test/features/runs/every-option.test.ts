@@ -112,7 +112,7 @@ const PATHS: Readonly<Record<string, (type: string, options: Members) => Promise
     await client.enqueue(caller, {});
   },
   async 'the outbox'(type, options) {
-    const query = vi.fn(async (_sql: string, _values?: unknown[]) => ({ rows: [] }));
+    const query = vi.fn<(sql: string, values?: unknown[]) => Promise<{ rows: never[] }>>().mockResolvedValue({ rows: [] });
     await outbox({ query }, { requireTransaction: false }).enqueue(type, {}, options);
     const [id, kind, name, variables, stored] = query.mock.calls[0]![1] as [string, string, string, string, string];
     const row = { id, kind, name, variables, options: stored, age_ms: 0, unsure_ms: null, tries: 1 };
