@@ -212,8 +212,8 @@ export function createTask(
     createTenantLimit: rate?.perTenant ? () => createTokenBucket(rate, timing) : undefined,
     tenants: options.tenants ?? defaults.tenants,
     failure: options.retry ?? {},
-    // A batch task sends no logs: its lines are about several jobs, which may belong to different tenants.
     warnsOfLogFields: defaults.warnsOfLogFields,
+    // A batch task sends no logs: its lines are about several jobs, which may belong to different tenants.
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
     stepRules: new StepRules({ task: options }),
     hasCodec: codec !== undefined,
