@@ -34,7 +34,7 @@ export interface ClusterSettings {
   readonly timeZone: string;
   readonly clock: 'system' | 'controlled';
   readonly location: Location;
-  /** See `ReplicaOptions.timeoutFactor`. */
+  /** How many times longer than the default the election time-out is. */
   readonly timeoutFactor: number;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Gives this member the identity of its cluster, and writes it to the logs that lack it. A new cluster gets it at its
- * first start (`first-start.ts`). For one of an earlier release the leader of partition 1 proposes it, and the first
- * one that is committed counts: so all brokers get the same, whatever crashes.
+ * Gives this member the identity of its cluster, a random id that keeps the data of different clusters apart, and writes it to the Raft
+ * logs that lack it. A new cluster gets its identity at its first start (`placement/first-start.ts`). In a cluster that an earlier release
+ * has founded without one, the leader of partition 1 proposes an identity, and the first committed proposal counts. So all brokers get the
+ * same identity, whichever of them crash.
  */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { Members } from '../partition/replica/raft/raft-file.ts';
@@ -12,12 +13,12 @@ import type { PeerRequests } from './peers/peer-requests.ts';
 import { isUnnamed, type Provenance, type ProvenanceStore, UPGRADED } from './peers/provenance.ts';
 import type { ResponseOf } from './peers/requests.ts';
 
-/** Time between two looks while the identity is not known, and when it is. In milliseconds. */
+/** Time between two checks while the identity is unknown (`SEARCH_MS`), and once it is known (`POLL_MS`). In milliseconds. */
 const SEARCH_MS = 100;
 const POLL_MS = 1_000;
 /** Limit of the wait for an answer, in milliseconds. */
 const ANSWER_MS_MAX = 1_000;
-/** So long a member waits for most brokers to answer, before it believes fewer. In milliseconds. */
+/** How long a member waits for a majority to name the same identity, before it accepts one from fewer brokers. In milliseconds. */
 const MAJORITY_TIMEOUT_MS = 2_000;
 /** Random bytes of an identity. */
 const IDENTITY_BYTES = 8;
@@ -85,7 +86,7 @@ export class ClusterIdentity {
     if (identity === undefined) return Promise.resolve();
     this.#stored = store.setProvenance({ identity, samples: store.provenance.samples ?? samples });
     log.info({ identity }, 'this member has the identity of its cluster');
-    // Connections were accepted while this member could have belonged to any cluster.
+    // Connections were accepted while this member had no identity, so they are checked again now.
     void this.#askOthers();
     return this.#stored;
   }
@@ -122,7 +123,7 @@ export class ClusterIdentity {
       if (this.#isClosed || identityOf(replica) !== undefined || !isLeading(replica)) continue;
       const draw = (): string => Buffer.from(platform.random.bytes(IDENTITY_BYTES)).toString('hex') + UPGRADED;
       const identity = this.value ?? (id === 1 && isUnnamed(store.provenance) ? draw() : undefined);
-      // After a problem, the next look tries again.
+      // If the write fails, the next check tries again.
       if (identity !== undefined) await replica.writeIdentity(identity);
     }
   }
@@ -137,7 +138,10 @@ export class ClusterIdentity {
     return (await Promise.all(others().map(ask))).flat();
   }
 
-  /** A foreign volume may answer first. So the identity of most brokers counts, and only if one of them leads. */
+  /**
+   * Picks the identity to adopt, or none. A broker with the volume of another cluster may answer first. So the identity that most brokers
+   * have counts, and only if one of those brokers leads a partition.
+   */
   #choose(answers: readonly Answer[]): Provenance {
     const { clusterSize, isGateway, platform } = this.#parts;
     const count = ({ identity }: Answer): number => answers.filter((other) => other.identity === identity).length;

@@ -1,4 +1,4 @@
-/** One process as a member of its cluster. The rest of a broker sees a single broker and one of many through this. */
+/** The interface through which the rest of a broker uses its cluster. It is the same for a single broker and for one of many. */
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { PartitionList } from '../partition/replica/partition-list.ts';
 import type { ClockWatch } from './clocks/clock-watch.ts';
@@ -56,11 +56,14 @@ export interface Member {
 
   /** Resolves when another broker accepts this one, or when none answers. It waits while the others refuse it. */
   accepted(): Promise<void>;
-  /** Resolves when a leader of each first partition is known, or with false after ten seconds. */
+  /** Resolves when a leader of each partition that the cluster began with is known, or with false after ten seconds. */
   knowsLeaders(): Promise<boolean>;
   /** Opens the replicas of this broker. The first start of a cluster waits for all brokers. */
   openReplicas(): Promise<Problem | undefined>;
-  /** Leaves the jobs of its workers to the other members, and ends what waits for them. The gateway must be closed. */
+  /**
+   * Passes the leases of its workers' jobs to the other members, and ends the requests that wait for other members. Close the gateway
+   * first.
+   */
   endRequests(): Promise<void>;
   /** Leaves the cluster. The replicas must be closed. */
   close(): Promise<void>;

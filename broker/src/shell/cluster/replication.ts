@@ -17,7 +17,7 @@ import type { LocalReplica, LocalReplicas, ReplicaFolder, ReplicaLinks } from '.
 import { decodeSubmission, encodeSubmission } from './routing/submit-codec.ts';
 import { idsBetween } from './view/cluster-partitions.ts';
 
-/** What a submission says about a command whose answer nobody awaits. */
+/** The fields of a submission for a command from one partition to another, whose answer nobody awaits. */
 const COMMAND_OF_PARTITION = { requestId: -1, exempt: true, isCancellable: false, isRepeated: false, knownPosition: 0 };
 
 export class Replication implements ReplicaHost {
@@ -29,7 +29,7 @@ export class Replication implements ReplicaHost {
   readonly #raft: RaftPackets;
   readonly #firstStart: FirstStart;
   readonly #soleReplicas: SoleReplicas;
-  /** Until then nothing may be written: the folder may be one of an earlier release, and the cluster may refuse it. */
+  /** Until `start` is called, nothing may be written: the data folder may be of an earlier release, and the cluster may refuse it. */
   #isStarted = false;
   /** Whether all partitions have had a leader at the same time. */
   #hadLeaders = false;
@@ -99,7 +99,10 @@ export class Replication implements ReplicaHost {
     return this.#replicas.byId.get(partitionId);
   }
 
-  /** Opens a replica without data. `firstNodes`: see {@link #links}. */
+  /**
+   * Opens a replica without data. `firstNodes`: the brokers that found the partition, its first leader first. Empty to join an existing
+   * group.
+   */
   async open(partitionId: number, firstNodes: readonly number[] = [], beginsAfter?: ReplicaLinks['beginsAfter']): Promise<void> {
     // Data without the identity of its cluster could be taken for that of another one.
     if (!(await this.#cluster.identity.learn()) || !this.#isStarted) return;
@@ -114,7 +117,7 @@ export class Replication implements ReplicaHost {
     return this.#replicas.setAside(partitionId, reason);
   }
 
-  /** A damaged replica still votes. So it goes only if a majority without it answers now, and is healthy. */
+  /** A damaged replica still votes. So it is set aside for a new copy only if the healthy others that answer now are a majority. */
   async setAsideIfDamaged(partitionId: number): Promise<void> {
     const replica = this.replica(partitionId);
     const status = replica?.partition.status();
@@ -138,7 +141,7 @@ export class Replication implements ReplicaHost {
 
   async noteFounding(): Promise<void> {
     const { identity, topology } = this.#cluster;
-    // Without the identity, leaders may be gossip of a gateway that has outlived an earlier cluster.
+    // Until this broker has the cluster's identity, the known leaders may be stale gossip from a gateway that outlived an earlier cluster.
     if (this.#hadLeaders || identity.value === undefined || this.partitionIds().some((id) => topology.leaderOf(id) === undefined)) return;
     await this.#folder.setClusterFounded();
     this.#hadLeaders = true;

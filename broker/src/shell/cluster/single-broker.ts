@@ -88,7 +88,7 @@ export class SingleBroker implements Member {
   async openReplicas(): Promise<Problem | undefined> {
     const { replicas } = this;
     const first = idsBetween(1, this.#firstPartitionCount);
-    // Partition 1 knows whether a missing one was deleted.
+    // The stored partitions are opened first, because only partition 1 knows whether a missing one was deleted or must be created.
     const problem =
       (await this.#open(first.filter((id) => replicas.isStored(id) || !replicas.isStored(1)))) ??
       (await this.#open(first.filter((id) => replicas.isStored(id) || id <= (this.#plan()?.deletion?.partitionCount ?? id))));

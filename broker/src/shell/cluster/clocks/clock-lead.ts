@@ -15,7 +15,8 @@ export class ClockLead {
   /** `leadsMs`: by node id, how far this broker's clock is ahead of that broker's. */
   note(leadsMs: ReadonlyMap<number, number>): void {
     const [nodeId, leadMs = 0] = [...leadsMs].sort(([, left], [, right]) => right - left)[0] ?? [];
-    // A lead near the limit must not warn with every other reading.
+    // The warning is armed again only well below the limit, so that a lead near the limit does not cause a warning with every other
+    // reading.
     if (leadMs <= LEAD_MS_MAX / 2) this.#hasWarned = false;
     if (leadMs <= LEAD_MS_MAX || this.#hasWarned) return;
     this.#hasWarned = true;

@@ -5,20 +5,22 @@ import { isSameZone } from '../../platform/time-zones.ts';
 export const CLOCK_OFFSET_MS_MAX = 5_000;
 
 /**
- * Returns the median of the times. Between two equal halves the earlier one counts: with a clock that is behind, timers
- * are late, while one that is ahead fires them and deletes history for good.
+ * Returns the median of the times. With an even number, the earlier of the two middle times counts: a clock that is behind only delays
+ * timers, while one that is ahead fires them early and deletes history for good.
  */
 export function majorityTime(timesMs: readonly number[]): number {
   return [...timesMs].sort((left, right) => left - right)[Math.ceil(timesMs.length / 2) - 1] ?? 0;
 }
 
-/** Most time that a log makes up for by a clock that no majority has confirmed, in milliseconds. */
+/** Longest gap after the newest record that {@link resumedLogTime} bridges by a clock that no majority has confirmed, in milliseconds. */
 const CATCH_UP_MS_MAX = 3_600_000;
 
 /**
- * Returns the time from which a new leader counts on. A clock that is behind the log cannot tell how long the log has stood
- * still. That time would be added when the clocks agree again, and end the leases early that were given meanwhile. So the
- * later of two halves tells it. `nowMs`: the leader's time. `timesMs`: those of all brokers that it knows.
+ * Returns the timestamp from which a new leader continues its log. Normally that is the time of the newest record.
+ *
+ * A leader whose clock is far behind that record cannot tell how long the log has been idle. The idle time would be added at once when the
+ * clocks agree again, and leases that were granted meanwhile would end early. So such a leader continues from the upper median of the
+ * brokers' clocks. `nowMs`: the leader's time. `timesMs`: the times of all brokers that it knows.
  */
 export function resumedLogTime(newestRecordMs: number, nowMs: number, timesMs: readonly number[]): number {
   if (newestRecordMs - nowMs <= CLOCK_OFFSET_MS_MAX) return newestRecordMs;

@@ -32,7 +32,7 @@ export interface ClockWatchParts {
   readonly nodeId: number | undefined;
   readonly clusterSize: number;
   readonly timeZone: string;
-  /** See `ReplicaOptions.timeoutFactor`. */
+  /** How many times longer than the default the election time-out is. */
   readonly timeoutFactor: number;
   /** With `--clock controlled`, a test moves each clock by itself, so only time zones are compared. */
   readonly isControlled: boolean;
@@ -71,13 +71,13 @@ export class ClockWatch implements ClusterTime {
   readonly #roundTrips: RoundTrips;
   readonly #lead: ClockLead;
   readonly #startMs: number;
-  /** See {@link Reading.baseMs}: of this member, of all brokers whose clock is known, and of their majority. */
+  /** System time minus this member's monotonic time: of this member, of each broker whose clock is known, and of their majority. */
   #ownBaseMs = 0;
   #bases: ReadonlyMap<number, number> = new Map();
   #majorityBaseMs = 0;
   #zones: ReadonlyMap<number, string> = new Map();
   #zone: MajorityZone;
-  /** What the log has said last about this broker. */
+  /** The kind of clock problem that was last logged for this broker, so that each kind is logged once. Empty for none. */
   #reported = '';
   #cancel: Cancel = () => undefined;
   #isClosed = false;
@@ -96,7 +96,7 @@ export class ClockWatch implements ClusterTime {
     this.#compareIn(COMPARE_MS);
   }
 
-  /** For `trustedNowMs`, in any thread. */
+  /** Shared memory with the time that a majority of the brokers has confirmed. Any thread can read it with `trustedNowMs`. */
   get trustedTime(): SharedArrayBuffer {
     return this.#trusted.buffer;
   }
@@ -202,7 +202,7 @@ export class ClockWatch implements ClusterTime {
     const askedMs = platform.clock.monotonicMs();
     const answer = await requests.ask(String(nodeId), 'clock', {}, ROUND_TRIP_MS_MAX);
     const readAtMs = platform.clock.monotonicMs();
-    // A process that stood still gets the answer before its time-out.
+    // After a pause of this process, a late answer can be handled before its time-out fires, so the elapsed time is checked, too.
     if (isProblem(answer) || readAtMs - askedMs > ROUND_TRIP_MS_MAX) return;
     if (this.#parts.nodeId !== undefined) this.#roundTrips.note(nodeId, readAtMs - askedMs);
     this.#readings.set(nodeId, { baseMs: answer.nowMs - (askedMs + readAtMs) / 2, readAtMs, timeZone: answer.timeZone });
@@ -225,7 +225,7 @@ export class ClockWatch implements ClusterTime {
     for (const [node, reading] of this.#readings) {
       const isFresh = monotonicMs - reading.readAtMs <= READING_MS_MAX;
       if (isFresh && !isControlled) bases.set(node, reading.baseMs);
-      // The zone of processes must not change because a broker is down.
+      // The time zone that BPMN processes use must not change because a broker is down, so its last reading still counts.
       if (isFresh || others().some((other) => other.nodeId === node)) zones.set(node, reading.timeZone);
     }
     this.#bases = bases;
@@ -243,7 +243,7 @@ export class ClockWatch implements ClusterTime {
     const mayLead = this.#isFar(nodeId) ? [] : [...this.#bases].filter(([node]) => !this.#isFar(node));
     this.#lead.note(new Map(mayLead.map(([node, baseMs]) => [node, this.#ownBaseMs - baseMs])));
     const { problem, offsetMs, timeZone } = this.status();
-    // The offset itself changes with each reading.
+    // The kind leaves out the offset, which changes with each reading and would be logged every time.
     const kind = problem === '' ? '' : `${this.#isFar(nodeId)} ${this.#hasOtherZone(nodeId)} ${this.#zone.zone}`;
     if (kind === this.#reported) return;
     this.#reported = kind;

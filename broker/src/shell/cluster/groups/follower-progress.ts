@@ -5,12 +5,12 @@ import type { OtherReplica } from '../../partition/replica/raft/leader-hand-over
 export const SAMPLE_MS = 250;
 /** A replica does not follow when it has not answered for so long, in milliseconds. */
 export const SILENT_MS_MAX = 5_000;
-/** Nor when it answers, lacks records and stores none for so long, in milliseconds. */
+/** A replica is stalled when it answers, lacks records, and has stored none for so long. In milliseconds. */
 export const STALLED_MS_MAX = 10_000;
 
 /** A replica as its leader sees it. */
 export interface Progress {
-  /** `unknown`: it has not answered this leader yet, which is new. */
+  /** `unknown`: the leader is new, and the replica has not answered it yet. */
   readonly state: 'following' | 'unknown' | 'silent' | 'stalled';
   /** Last position that it has confirmed as durable. */
   readonly storedPosition: number;

@@ -32,7 +32,7 @@ export interface Group {
   /** Position of the change that made them the members. */
   readonly index: number;
   readonly replicas: readonly { readonly id: number; readonly isLearner: boolean }[];
-  /** How far the exporters of the leader are, by name. Its successor goes on there. */
+  /** The positions that the leader's exporters have reached, by exporter name. The next leader continues from there. */
   readonly exported: Readonly<Record<string, number>>;
   /** How partitions were added last. Only partition 1 knows it. */
   readonly plan?: PartitionPlan | undefined;
@@ -90,7 +90,7 @@ function groupOf(leader: LeadingReplica, partitionId: number, exported: Group['e
   };
 }
 
-/** Brings a replica into the group. It takes the place of other replicas of the same broker: their disk was lost. */
+/** Takes the next step to make a replica a voter. It replaces any other replica of the same broker, whose disk must have been lost. */
 async function joinStep(leader: LeadingReplica, { id }: GroupRequest): Promise<Step | Problem> {
   const others = leader.others();
   const own = others.find((other) => other.id === id);
@@ -98,8 +98,8 @@ async function joinStep(leader: LeadingReplica, { id }: GroupRequest): Promise<S
   if (own === undefined) return (await leader.changeMember({ kind: 'addLearner', id })) ?? more;
   if (own.isLearner) {
     if (!own.isActive || own.lagRecords > LAG_RECORDS_MAX) return more;
-    // First the lost replica goes. With both as voters, the group would need three of four, and could not
-    // lose another one although the new replica votes.
+    // The lost replica is removed first. With both as voters, a group of three would need three votes of four, and would not survive
+    // another failure.
     if (lost !== undefined) return (await leader.changeMember({ kind: 'remove', id: lost.id })) ?? more;
     return (await leader.changeMember({ kind: 'addVoter', id })) ?? more;
   }

@@ -16,7 +16,7 @@ export const STEP_MS = 300;
 const CHANGE_MS_MAX = 60_000;
 /** Limit of the wait for an answer, in milliseconds. A change of the members takes its time. */
 const ANSWER_MS_MAX = 30_000;
-/** The same for a request that changes nothing. */
+/** The shorter limit for requests that do not change the members. */
 const QUICK_ANSWER_MS_MAX = 5_000;
 
 /** Why a change is not in force. */
@@ -41,7 +41,7 @@ export class GroupClient {
     this.#options = options;
   }
 
-  /** Makes brokers poll their groups now. One that does not hear it polls later. */
+  /** Makes brokers poll their groups now. A broker that misses the request polls later by itself. */
   async wake(nodeIds: readonly number[]): Promise<void> {
     await Promise.all(nodeIds.map((nodeId) => this.#options.requests.ask(String(nodeId), 'pollGroups', {}, QUICK_ANSWER_MS_MAX)));
   }

@@ -11,20 +11,20 @@ import { ReplicaReadiness } from './replica-readiness.ts';
 const ROUND_MS = 5_000;
 /** Limit of the wait for an answer, in milliseconds. */
 const ANSWER_MS_MAX = 1_000;
-/** An answer is used until so many queries in a row had none. One late answer is no fault. */
+/** A broker's last answer is used until so many queries in a row have gone unanswered, because one late answer is no fault. */
 const UNANSWERED_MAX = 3;
 
 export interface GroupWatchParts {
   readonly requests: Pick<PeerRequests, 'answer' | 'ask'>;
   readonly timers: Timers;
-  /** Of a gateway: that of no broker. */
+  /** A gateway passes an id that no broker has. */
   readonly nodeId: number;
-  /** See `ReplicaOptions.timeoutFactor`. Gossip names a dead leader for so many times longer. Default 1. */
+  /** How many times longer than the default the election time-out is. Gossip keeps naming a dead leader that much longer. Default 1. */
   readonly timeoutFactor?: number;
   replicas(): readonly ReportingReplica[];
   /** Ids of the partitions that this broker may be a member of. */
   partitionIds(): readonly number[];
-  /** See `PartitionFacts`. */
+  /** Whether the partition has had no leader for longer than an election takes. */
   isLeaderless(partitionId: number): boolean;
   /** Whether gossip names a leader. Gossip also arrives by way of other members. */
   hasLeader(partitionId: number): boolean;
@@ -57,7 +57,7 @@ export class GroupWatch {
     return bestReports([...remote, ...this.#local.all()]);
   }
 
-  /** Why this broker does not count for a partition, by the id of each such partition. */
+  /** Why this broker is not a ready replica of a partition (caught up and voting), by the id of each such partition. */
   problems(): ReadonlyMap<number, string> {
     const { nodeId, replicas, partitionIds, isLeaderless, timeoutFactor = 1 } = this.#parts;
     const groups = this.groups();
@@ -73,7 +73,7 @@ export class GroupWatch {
     return problems;
   }
 
-  /** The same for any broker, as it has last told. */
+  /** The {@link problems} of any broker, as it has last reported them. */
   problemsOf(nodeId: number): ReadonlyMap<number, string> {
     return nodeId === this.#parts.nodeId ? this.problems() : new Map(this.#answers.get(nodeId)?.problems);
   }

@@ -21,7 +21,7 @@ export function withMembers(brokers: readonly BrokerView[], groups: Groups): rea
     .sort((left, right) => left.nodeId - right.nodeId);
 }
 
-/** Marks the followers for which their own broker is not ready. `problems`: the reasons, by partition. */
+/** Marks as unhealthy the followers that their own broker reports as not ready. `problems`: its reasons, by partition id. */
 export function withProblems(broker: BrokerView, problems: ReadonlyMap<number, string> | undefined): BrokerView {
   const partitions = broker.partitions.map((replica): ReplicaView => {
     const reason = replica.role === 'follower' && replica.health === 'healthy' ? problems?.get(replica.id) : undefined;
@@ -53,7 +53,7 @@ function withProgress(replica: ReplicaView, { progress }: GroupMember, { committ
   const reason = notFollowing(progress);
   if (reason === undefined)
     return { ...replica, behindRecords: progress.behindRecords, isFollowing: progress.state === 'following' || undefined };
-  // The leader may remember more than a disk has that was set back.
+  // If the replica's disk was restored from an older copy, the leader's record of its progress is too high.
   const lacking =
     replica.lastPosition === undefined ? undefined : Math.max(committedPosition - replica.lastPosition, progress.behindRecords ?? 0);
   const idle = { ...replica, behindRecords: lacking ?? progress.behindRecords, isFollowing: false };

@@ -32,7 +32,7 @@ export class RaftPackets {
       peers.onPacket(topic, (_from, payload) => {
         const { partition, packet } = decodeRaftPacket(payload);
         const replica = this.#replicas.get(partition);
-        // What was meant for a replica whose disk was lost is not for the one that took its place.
+        // A packet for a replica whose disk was lost must not reach the new replica on the same broker.
         if (replica === undefined || replica.replicaId !== packet.to) return;
         if (!this.#others.has(partition)) this.#others.set(partition, new Map());
         this.#others.get(partition)?.set(nodeIdOf(packet.from), packet.from);
@@ -81,7 +81,10 @@ export class RaftPackets {
   }
 }
 
-/** The answer to entries stays behind the entries of a later leader; all else must not wait. */
+/**
+ * Appends, their responses and snapshots share a topic, so that a response cannot overtake entries that its sender has sent since becoming
+ * leader. All other packets take the urgent topic, where they never wait behind entries.
+ */
 function topicOf(kind: PacketKind): 'raft' | 'heartbeat' {
   return kind === 'append' || kind === 'appendResponse' || kind === 'snapshot' ? 'raft' : 'heartbeat';
 }

@@ -1,4 +1,8 @@
-/** Whether this broker counts for a partition: it has the data and votes, so another broker may be stopped. */
+/**
+ * Decides whether this broker is ready for a partition: its replica has the data and votes, so another broker may be stopped.
+ *
+ * During a rolling upgrade a partition can be *pinned* to one build: only a replica of that build may succeed the leader.
+ */
 import { type Progress, SILENT_MS_MAX, STALLED_MS_MAX } from './follower-progress.ts';
 import type { GroupReport, ReportingReplica } from './group-reports.ts';
 
@@ -21,14 +25,14 @@ export interface PartitionFacts {
   readonly group: GroupReport | undefined;
   /** Whether the partition has had no leader for longer than an election takes. */
   readonly isLeaderless: boolean;
-  /** Whether it has a leader that this broker has not reached for as long. */
+  /** Whether it has a leader that this broker has not reached for longer than an election takes. */
   readonly isCutOff: boolean;
 }
 
 /** The readiness of this broker for one partition. */
 export class ReplicaReadiness {
   readonly #nodeId: number;
-  /** What the leader had committed when the replica was first seen, or when it last began to follow again. */
+  /** The position to catch up with: what the leader had committed when the replica was first seen, or last began to follow again. */
   #target: { readonly replicaId: number; readonly position: number } | undefined;
   #isCaughtUp = false;
   /** Whether the members were once known, and this broker had no part. */
@@ -38,7 +42,7 @@ export class ReplicaReadiness {
     this.#nodeId = nodeId;
   }
 
-  /** Returns why this broker does not count. Undefined if it does, or if it has no part in the partition. */
+  /** Returns why this broker is not ready. Undefined if it is, or if it is no member of the partition. */
   problem({ replica, group, isLeaderless, isCutOff }: PartitionFacts): string | undefined {
     if (replica === undefined) {
       if (group === undefined) return isLeaderless || this.#isOutsider ? undefined : UNREACHED;
@@ -47,7 +51,7 @@ export class ReplicaReadiness {
     }
     const { role, pin } = replica.partition.status();
     if (role === 'learner') return LEARNER;
-    // Otherwise a rolling update could stop the last replica that may succeed the leader.
+    // The partition is pinned to another build. If this broker were ready, a rolling update could stop the last possible successor.
     if (pin?.holder === 'other') return PINNED;
     if (role === 'leader') {
       this.#isCaughtUp = true;
@@ -55,8 +59,8 @@ export class ReplicaReadiness {
     }
     if (group?.leader !== undefined) return this.#followerProblem(replica, group);
     if (isCutOff) this.#lostTrack();
-    // An election does not make a follower unready. Without any leader, it is as ready as it can be, unless it may have
-    // missed the pin of another build.
+    // An election does not make a follower unready. If there is no leader at all, the follower is as ready as it can be, unless builds are
+    // mixed: then it may have missed a pin to another build.
     return this.#isCaughtUp || (isLeaderless && pin?.isMixed !== true) ? undefined : UNREACHED;
   }
 
@@ -72,9 +76,9 @@ export class ReplicaReadiness {
     const problem = notFollowing(progress);
     if (problem !== undefined) this.#lostTrack();
     if (problem !== undefined || this.#isCaughtUp) return problem;
-    // The target stands still, so that a follower reaches it under load, too.
+    // The target is fixed once, so that a follower can reach it even under load.
     if (this.#target?.replicaId !== replicaId) this.#target = { replicaId, position: group.committedPosition };
-    // The leader may remember more than a disk has that was set back.
+    // If the replica's disk was restored from an older copy, the leader's record of its progress is too high.
     const { lastPosition, pin } = partition.status();
     const lacking = this.#target.position - Math.min(progress.storedPosition, lastPosition, pin?.position ?? lastPosition);
     this.#isCaughtUp = lacking <= 0 && progress.state === 'following';

@@ -1,6 +1,7 @@
 /**
- * A replica that is the only member of its group leads without asking anybody. In an old copy of a data folder it may
- * have got other members since, or have moved. So a broker asks the others before it opens such a replica.
+ * Guards against a second leader from a restored data folder. A replica that is the only member of its Raft group leads without an
+ * election. If its data folder is an old copy, the group may have gained members since, or moved to other brokers. So a broker asks the
+ * others for the newest change of members before it opens such a replica.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { membersOf } from '../../../core/raft/configuration.ts';
@@ -30,7 +31,7 @@ export class SoleReplicas {
 
   constructor(parts: SoleReplicasParts) {
     this.#parts = parts;
-    // From the disk, because the broker that is asked may be waiting here, too.
+    // The answer is read from the disk, because this broker may itself be waiting here, with its replica not yet open.
     parts.requests.answer('votingSince', async (_from, { partitionId }) => {
       const record = readRecord(parts.platform.disk, parts.folderOf(partitionId));
       return { index: record?.members.configuration.voters.includes(record.id) === true ? record.members.index : 0 };

@@ -17,16 +17,16 @@ import { type Handlers, Link, type PacketHandler, type RequestHandler, TICK_MS }
 import type { Peers, RequestOptions, RequestProblem, Topic } from './peers.ts';
 import { type Provenance } from './provenance.ts';
 
-/** Most members that are connected, and most strangers that may be in a handshake. */
+/** Most members that are connected, and most incoming connections that may be in their handshake. */
 const LINKS_MAX = 256;
 const HANDSHAKES_MAX = 128;
-/** Most addresses that are remembered, and most reasons. The oldest make room. */
+/** Most entries in the maps of addresses and of logged reasons. The oldest entries make room. */
 const ADDRESSES_MAX = 1024;
 /** Random bytes of each connection, over which members prove that they know the secret. */
 const NONCE_BYTES = 16;
-/** How long the other connection to a member may take to open when both have connected, in ms. */
+/** When two members dial each other at once and one connection is dropped as surplus: the wait for the other to open, in ms. */
 const OTHER_CONNECTION_MS_MAX = 500;
-/** How long a request that ends in silence waits for a connection, in milliseconds. */
+/** How long a request with `endsInSilence`, which gives up on a silent member, waits for a connection, in milliseconds. */
 const CONNECTING_MS_MAX = 100;
 /** Attempts to connect to a member again after its connection has ended, and the time between them, in ms. */
 const REDIALS_MAX = 5;
@@ -40,11 +40,11 @@ export interface PeersOptions {
   readonly listen: NetworkAddress;
   /** The host under which others reach this member. */
   readonly advertiseHost: string;
-  /** See `Hello`. */
+  /** Settings that must be equal on both sides of a connection, such as the name of the cluster. */
   readonly mustMatch: Readonly<Record<string, string>>;
-  /** See `Hello`. Call {@link ConnectedPeers.checkProvenance} when it has changed. */
+  /** Which cluster the data of this member belongs to. Call {@link ConnectedPeers.checkProvenance} when it has changed. */
   readonly provenance?: () => Provenance;
-  /** See `Hello`. */
+  /** The build of this member and the feature levels that it supports, which the handshake compares. */
   readonly build?: () => Hello['build'];
   /** Members with another secret are refused. By default, there is none. */
   readonly secret?: string | undefined;
@@ -79,14 +79,16 @@ export class ConnectedPeers implements Peers {
   readonly #linkAt = new Map<string, Link>();
   /** The last known addresses of members. */
   readonly #addresses = new Map<string, string>();
-  /** Members whose process has ended, as their machine has said since the last connection. */
+  /** Members whose process has ended: their host has refused a connection since the last one closed. */
   readonly #refused = new Set<string>();
   /** The last reason why there is no connection, by address. So each is logged once. */
   readonly #logged = new Map<string, string>();
   /** Packets that wait for the first connection to an address, one for each. */
   readonly #waiting = new Map<string, { readonly topic: Topic; readonly payload: Uint8Array }>();
   #refusal: string | undefined;
-  /** The first member whose log differs from the own one. With a second one, this member is outvoted. */
+  /**
+   * The first member whose log samples contradict this member's. If a second one does, this member's data counts as foreign ("outvoted").
+   */
   #firstDifferent: string | undefined;
   #isOutvoted = false;
   #handshakes = 0;
@@ -175,12 +177,12 @@ export class ConnectedPeers implements Peers {
     return () => this.#listeners.delete(listener);
   }
 
-  /** What a member has said about itself on its open connection. */
+  /** What a member has said about itself in the handshake of its open connection. */
   helloOf(member: string): Hello | undefined {
     return this.#links.get(member)?.hello;
   }
 
-  /** Whether the process of a member has ended, as its machine has said. */
+  /** Whether the process of a member has ended, which its host shows by refusing connections. */
   hasEnded(member: string): boolean {
     return this.#refused.has(member);
   }
@@ -351,7 +353,7 @@ export class ConnectedPeers implements Peers {
     connection.onClose(({ reason, isRefused }) => (link === undefined ? handshake.fail(reason, isRefused) : this.#end(link, reason)));
   }
 
-  /** A connection that works stays, because requests are under way on it. */
+  /** Decides whether a new connection is used. A working connection to the same member is kept, because requests are under way on it. */
   #judge(hello: Hello): ReturnType<ConstructorParameters<typeof Handshake>[1]['judge']> {
     // This member may have learned its identity during the handshake.
     const foreign = foreignRefusal(this.#current, hello);
@@ -360,7 +362,7 @@ export class ConnectedPeers implements Peers {
     if (known === undefined && this.#links.size >= LINKS_MAX) return { problem: `member ${this.id} is connected to ${LINKS_MAX} others` };
     if (known?.isLive !== true) return 'accepted';
     if (known.hello.process === hello.process) return 'surplus';
-    // The process that has announced a silence has died in it, and its machine could not say so.
+    // The old process announced a pause and died during it, without its host closing the connection. This is its successor.
     if (known.hello.address === hello.address && known.isSilent) return 'accepted';
     return {
       problem: `two processes have the id ${hello.member}, at ${known.hello.address} and ${hello.address}: give each broker a --node-id of its own`,
@@ -399,8 +401,8 @@ export class ConnectedPeers implements Peers {
   }
 
   /**
-   * Connects again. If the process has ended, its machine refuses. While the machine still clears the process
-   * away, it may reset the connection instead, which says nothing.
+   * Connects again, which also tells whether the member's process has ended: its host then refuses the connection. While the host is still
+   * cleaning up the process, it may reset the connection instead. That proves nothing, so the attempt is repeated.
    */
   async #redial(address: string): Promise<void> {
     for (let attempt = 0; attempt < REDIALS_MAX && !this.#isClosed; attempt++) {

@@ -11,7 +11,7 @@ const FORGET_MS = 60_000;
 /** Why an attempt has failed. */
 export interface DialProblem {
   readonly problem: string;
-  /** See `ConnectionEnd`. */
+  /** Whether the host has refused the connection, so no process listens at the address. */
   readonly isRefused: boolean;
 }
 

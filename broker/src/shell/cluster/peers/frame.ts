@@ -9,7 +9,7 @@ const KINDS = [
   'accepted',
   'surplus',
   'refused',
-  /** How many bytes have arrived in all, and for how many ticks the member may say nothing. Also says that it is there. */
+  /** Flow control and keep-alive: the bytes received so far, and the number of ticks for which the sender may now stay silent. */
   'received',
   'packet',
   'request',
@@ -20,7 +20,7 @@ const KINDS = [
   'lost',
   /** The caller has given up. */
   'cancel',
-  /** See secret-proof.ts. */
+  /** Proves that the sender knows the secret of the cluster (`secret-proof.ts`). */
   'proof',
   /** A refusal because the logs differ: the id of the sender, a line break, and the reason. */
   'otherLog',

@@ -26,7 +26,7 @@ export type HandshakeEnd =
   | {
       readonly kind: 'failed';
       readonly reason: string;
-      /** See `ConnectionEnd`. */
+      /** Whether the host has refused the connection, so no process listens at the address. */
       readonly isRefused: boolean;
       /** Both speak the protocol, but one does not accept the other. */
       readonly isUnfit: boolean;
@@ -97,7 +97,7 @@ export class Handshake {
     this.#end({ kind: 'failed', reason, isRefused: false, isUnfit: true, otherLogOf });
   }
 
-  /** A member that is refused at once gets no hello, so the refusal names its sender. */
+  /** A member that is refused at once gets no hello from the other side, so the refusal begins with the id of its sender. */
   #receiveOtherLog(text: string): void {
     const idEnd = text.indexOf('\n');
     if (idEnd < 1) return this.fail('it does not speak the protocol of Millrace');
@@ -119,7 +119,7 @@ export class Handshake {
     const isSelf = hello.process === own.process;
     const problem = isSelf ? undefined : problemBetween(own, hello);
     const foreign = foreignRefusal(own, hello);
-    // Another difference, such as the name of the cluster, comes first.
+    // If the members also differ in something else, such as the name of the cluster, that is reported in place of the foreign data.
     if (problem !== undefined) return this.#refuseMember(hello, problem === foreign?.problem ? foreign : { problem });
     if (!isDialer) this.#sayHello();
     if (isSelf) return this.#end({ kind: 'self' });

@@ -1,4 +1,8 @@
-/** The first thing that members tell each other on a connection, and whether they fit together. */
+/**
+ * The hello: what two members tell each other first on a connection, and the check whether they may work together.
+ *
+ * A *feature level* says which records and formats a cluster may write. Each build supports a range of levels.
+ */
 import type { BuildProperties } from '../../../core/membership/properties.ts';
 import { rangeText } from '../../../core/protocol/levels.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
@@ -38,7 +42,7 @@ export function encodeHello(hello: Hello): string {
   return JSON.stringify(hello);
 }
 
-/** Reads a hello. The text may be anything. Members that later versions add are ignored. */
+/** Reads a hello. The text may be anything. Fields that later versions add are ignored. */
 export function decodeHello(text: string): Hello | Problem {
   const found = parseObject(text);
   if (isProblem(found)) return found;
@@ -98,7 +102,10 @@ export function problemBetween(own: Hello, other: Hello): string | undefined {
   return foreignBetween(own, other) ?? levelsBetween(own, other);
 }
 
-/** Builds may differ, as long as both support the level in force, or both would raise it. */
+/**
+ * Returns why the feature levels of two members do not fit, or undefined. Their builds may differ, as long as both support the level in
+ * force, or both have the same minimum and so would raise the level to it.
+ */
 function levelsBetween(own: Hello, other: Hello): string | undefined {
   if (own.build === undefined && other.build === undefined) return undefined;
   const [older, newer] = (own.build?.levelMax ?? 0) < (other.build?.levelMax ?? 0) ? [own, other] : [other, own];

@@ -21,7 +21,10 @@ export const TICK_MS = 250;
 const SILENT_TICKS_MIN = 4;
 /** A connection ends when nothing has arrived for more than so many ticks: 5 s. */
 const SILENT_TICKS_MAX = 20;
-/** An unanswered request reports so long a silence whatever the election timeout, which may exceed the wait for a receipt: 4 s. */
+/**
+ * After so many ticks (4 s) of silence, an unanswered request reports `isSilent` even if a long election time-out still counts the member
+ * as live. The wait for a job's receipt may be shorter than that time-out, and depends on the flag.
+ */
 const STANDSTILL_TICKS = 16;
 const EMPTY = new Uint8Array(0);
 
@@ -36,12 +39,15 @@ export interface Handlers {
 
 interface OpenRequest {
   readonly topic: Topic;
-  /** Ends the request, unless it can wait for a silent member. */
+  /** Ends the request if it was sent with `endsInSilence`. */
   readonly memberIsSilent: () => void;
   readonly end: (result: Uint8Array | RequestProblem) => void;
 }
 
-/** Most requests are never cancelled, and an abort signal costs as much as the rest of a request. */
+/**
+ * The caller of a request that is being handled. Its abort signal is created on first use, because most requests are never cancelled and a
+ * signal costs as much as the rest of a request.
+ */
 class Caller implements WaitingCaller {
   #controller: AbortController | undefined;
   hasGivenUp = false;
@@ -65,7 +71,10 @@ export class Link {
   readonly #timers: Timers;
   readonly #outbox: Outbox;
   readonly #receipt = new Receipt();
-  /** Frames of a payload that has not arrived completely, by topic. A map would keep them alive, see {@link TransientMap}. */
+  /**
+   * Frames of a payload that has not arrived completely, by topic. It is an array, because a `Map` would keep deleted frames from the
+   * garbage collector for a while.
+   */
   readonly #parts: (Uint8Array[] | undefined)[] = [];
   /** Requests of this member that wait for an answer. */
   readonly #open = new TransientMap<number, OpenRequest>();
@@ -149,14 +158,16 @@ export class Link {
     return undefined;
   }
 
-  /** See {@link ConnectedPeers.announceSilence}. The next tick ends it. */
+  /**
+   * Tells the other member that this one may send nothing for so long, because it begins long work. The next tick ends the announcement.
+   */
   announceSilence(silentMs: number): void {
     this.#report(Math.ceil(silentMs / TICK_MS));
   }
 
   /**
-   * Tells the other member that this one is there. Returns why the connection must end, or undefined.
-   * It counts calls, not time: a process that stood still has not listened.
+   * Tells the other member that this one is there. Returns why the connection must end, or undefined. Silence is counted in ticks and not
+   * in time, so that a pause of this process is not blamed on the other member.
    */
   tick(): string | undefined {
     if (++this.#silentTicks > this.#silentTicksMax) return `nothing arrived for ${(this.#silentTicksMax * TICK_MS) / 1000} s`;

@@ -1,6 +1,6 @@
 /**
- * What waits for one connection. Each topic has a queue, and the queues take turns, so that a
- * heartbeat never waits for a large payload.
+ * The send queues of one connection between members, with flow control. Each topic has a queue, and the queues take turns frame by frame,
+ * so that a heartbeat never waits for a large payload.
  */
 import { encodeFrameHeader, FRAME_HEADER_BYTES, type FrameKind } from './frame.ts';
 import { TOPICS, type Topic } from './peers.ts';
@@ -56,7 +56,7 @@ export class Outbox {
     if (queue.bytes >= bytesMax && (kind === 'packet' || kind === 'request' || kind === 'answer')) return false;
     queue.waiting.push({ kind, id, payload, sentBytes: 0 });
     queue.bytes += payload.length;
-    // Usually nothing else waits.
+    // Usually nothing else waits, so this queue gets the turn and `flush` need not search for it.
     if (this.#waitingCount++ === 0) this.#turn = Math.max(0, this.#others.indexOf(queue));
     this.flush();
     return true;

@@ -1,11 +1,15 @@
-/** Which cluster the data of a member belongs to, and whether two members have data of the same one. */
+/**
+ * Which cluster the data of a member belongs to (its *provenance*), and whether two members have data of the same cluster. This keeps a
+ * broker with the wrong volume from joining. Normally the clusters' random identities are compared. Data of releases before identities is
+ * compared by samples of its logs.
+ */
 
-/** The end of an identity that a cluster has got after its founding. Some of its data folders may not have it yet. */
+/** The suffix of an identity that a cluster has got by an upgrade, after its founding. Some of its data folders may not have it yet. */
 export const UPGRADED = '-upgraded';
 
 /**
- * Checksums of some batches of the logs, by partition and position, and by term unless they are committed. In one cluster,
- * these mean equal content (Raft thesis 3.5), so a difference proves another cluster.
+ * Checksums of some batches of the logs. The key is partition and position, plus the term if the batch is not committed. Within one
+ * cluster, equal keys mean equal content (Raft thesis 3.5), so different checksums prove that the data is of another cluster.
  */
 export type LogSamples = Readonly<Record<string, number>>;
 
@@ -37,7 +41,7 @@ export function isProvenance(value: unknown): value is Provenance {
   return isNamed && typeof samples === 'object' && samples !== null && Object.values(samples).every(Number.isSafeInteger);
 }
 
-/** A member in a message, and its provenance. */
+/** A provenance with the name by which error messages call its member. */
 export interface NamedProvenance extends Provenance {
   readonly name: string;
 }
@@ -46,7 +50,7 @@ export interface NamedProvenance extends Provenance {
 export function foreignProblem(own: NamedProvenance, other: NamedProvenance): string | undefined {
   const remedy = 'Start the broker that has the wrong volume with its own data folder, or with an empty one';
   if (!areForeign(own, other)) {
-    // A member that has too little in common with it to tell must not give it a vote.
+    // These two may share no sample, and so see no difference. The data that several others have found foreign must still get no vote.
     const outvoted = [own, other].find((member) => member.isOutvoted === true && isUnnamed(member));
     return (
       outvoted && `a data folder belongs to another cluster: the log of ${outvoted.name} differs from those of several brokers. ${remedy}`

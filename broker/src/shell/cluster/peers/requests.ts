@@ -71,23 +71,25 @@ export const REQUESTS = {
 
   /** The status of the broker's exporters. */
   exporterStates: { level: 0 },
-  /** Pauses, resumes or drops an exporter. `isKnown`: the broker has one of this name. */
+  /** Pauses, resumes or drops an exporter. `isKnown`: the broker has an exporter of this name. */
   exporter: { level: 0 },
   /** The position that the broker has stored for an exporter. */
   exporterPosition: { level: 0 },
 
   /** The archive of the partitions that the broker leads. `isOn` is false if it runs without one. `quietMs`: time since its last record. */
   archiveStatus: { level: 1 },
-  /** To a leader: copies state and history to the archive. */
+  /** To a leader: writes a base, a full copy of state and history, to the archive (the continuous backup). */
   takeBase: { level: 1 },
   /** To a leader: answers when it has seen in the archive that a time can be restored. `partitionCount`: for all partitions. */
   archiveUpTo: { level: 1 },
-  /** Records in the archive that this timeline is the cluster. `refusal`: why it must not be resumed. */
+  /**
+   * After a restore or promotion: records in the archive that this cluster replaces the former one. `refusal`: why it must not be resumed.
+   */
   archiveTakeover: { level: 3 },
-  /** To a leader: answers when every standby that is promoted will have what it has processed. */
+  /** To a leader: answers when the archive has all that the leader has processed, so that any promoted standby would have it, too. */
   archiveBarrier: { level: 2 },
 
-  /** What the partitions that the broker leads add to the report of the cluster. */
+  /** What the partitions that the broker leads add to the status report that the cluster gives its fleet. */
   fleetReports: { level: 2 },
   /** To a leader: commands of another cluster, in base64. */
   linkCommands: { level: 2 },
@@ -98,15 +100,15 @@ export const REQUESTS = {
 
   /** The workers that are connected to the member. An empty type, or no tenants, stands for all. */
   workers: { level: 2 },
-  /** To a leader: the jobs that it gives out next. See `Partition.nextJobs`. */
+  /** To a leader: the waiting jobs of a type, in the order in which it will activate them. */
   nextJobs: { level: 2 },
   /** When the member has sent a job to workers. The key is in decimal digits. */
   jobDeliveries: { level: 2 },
 
-  /** To the leader of partition 1: claims the refresh of a session, or posts its result. */
+  /** To the leader of partition 1: claims the right to refresh a login session, so that only one member does, or posts the result. */
   postRefresh: { level: 3 },
 
-  /** To a leader: see `Partition.referencedObjects`. */
+  /** To a leader: the externally stored payloads that the partition's state still refers to, so that they are not deleted. */
   referencedObjects: { level: 4 },
 
   /** A query of the read model of one partition. */

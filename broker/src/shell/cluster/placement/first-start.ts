@@ -23,12 +23,15 @@ type Answer = ResponseOf<'firstStart'>;
 
 export interface FirstStartOptions {
   readonly requests: PeerRequests;
-  /** See `DataFolder.id`. A founder that was killed before it made its replica has promised nothing, and is still one. */
+  /**
+   * The random id of this broker's data folder. The others know a founder by it: one that was killed before it created its replica has
+   * promised nothing, and may still begin as a voter.
+   */
   readonly folderId: string;
   readonly timers: Timers;
   readonly log: Logger;
   readonly nodeId: number;
-  /** It must be equal at the first start. So must be whether the brokers have zones. */
+  /** All brokers must have the same shape at the first start. Also, either all of them have a zone or none. */
   readonly shape: ClusterShape;
   readonly location: Location;
   /** Ids of all other brokers of the cluster: any of them may have got the partition. */
@@ -52,7 +55,7 @@ export interface FirstStartOptions {
 
 export class FirstStart {
   readonly #options: FirstStartOptions;
-  /** The partitions that this process has begun, with their brokers, and the data folders that were there without data at that time. */
+  /** The partitions that this process has founded, with their brokers, and the ids of the empty data folders that took part. */
   readonly #begun = new Map<number, readonly number[]>();
   readonly #founders = new Set<string>();
   #isClosed = false;
@@ -68,7 +71,7 @@ export class FirstStart {
    */
   async firstNodes(partitionId: number): Promise<readonly number[] | undefined> {
     const { nodeId, shape, location, storedNodes, exists } = this.#options;
-    // With zones, the places depend on those of all brokers.
+    // Without zones, the brokers of a partition follow from the cluster's shape. With zones, the zones of all brokers must be known first.
     const fixed = location.zone === '' ? replicasOf(partitionId, shape) : undefined;
     const stored = storedNodes(partitionId);
     if (stored !== undefined)
@@ -85,7 +88,7 @@ export class FirstStart {
     return nodeIds;
   }
 
-  /** What a broker has begun with counts: another one may have been restarted with another zone since. */
+  /** Places a partition by zones. If a broker has begun it already, its choice counts: another may have restarted with a new zone since. */
   #zonedNodes(partitionId: number, answers: ReadonlyMap<string, Answer>): readonly number[] {
     const { nodeId, shape, location } = this.#options;
     const begun = [...answers.values()].find(({ nodeIds }) => nodeIds !== undefined && nodeIds.length > 0)?.nodeIds;

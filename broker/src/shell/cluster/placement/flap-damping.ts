@@ -1,7 +1,10 @@
 /** Keeps a preferred zone that fails again and again from getting its partitions back at once: each failure is an outage. */
 import type { Clock } from '../../platform/clock.ts';
 
-/** The wait after the second loss of a partition. Each further loss doubles it, up to the limit. Milliseconds. */
+/**
+ * How long the zone must answer before it leads again, after it has lost the lead of a partition twice. Each further loss doubles the wait,
+ * up to the limit. Milliseconds.
+ */
 const HOLD_MS_MIN = 30_000;
 const HOLD_MS_MAX = 600_000;
 /** Losses are forgotten when the zone has led for so long. Milliseconds. */

@@ -16,7 +16,7 @@ import { type FirstReplicas, type PartitionPlan, type PlannedBroker, placeNewPar
 /** Longest wait for the new partitions, and the time between two looks, in milliseconds. */
 const ADD_MS_MAX = 60_000;
 const POLL_MS = 100;
-/** Longest wait for what the first partition says about messages that move, in milliseconds. */
+/** Longest wait for partition 1 to report on the messages that move to new partitions, in milliseconds. */
 const MOVE_MS_MAX = 1_000;
 
 export interface PartitionAdditionsParts {
@@ -43,7 +43,10 @@ export class PartitionAdditions {
     this.#parts = parts;
   }
 
-  /** Messages that move to partitions that were added. Undefined if there are none, or if nobody knows now. */
+  /**
+   * The progress of moving buffered messages to added partitions, which now own their correlation keys. Undefined if none move, or if
+   * partition 1 does not answer.
+   */
   async messageMove(): Promise<MessageMove | undefined> {
     const first = await new Promise<PartitionGroup | Problem>((resolve) => {
       const cancelTimer = this.#parts.timers.schedule(MOVE_MS_MAX, () => resolve({ problem: 'the leader does not answer' }));
@@ -131,7 +134,7 @@ function usualSize(groups: readonly (readonly number[])[]): number {
 function removalRefusal(plan: PartitionPlan | undefined, highestReplica: number): string | undefined {
   if (plan?.removal === undefined) return undefined;
   const { partitionCount, removal } = plan;
-  // A new group must not meet a replica of the deleted one.
+  // The Raft group of a new partition must not meet a leftover replica of a deleted partition with the same id.
   if (removal.isClosed || highestReplica > partitionCount)
     return "partitions are being deleted: repeat the command when 'millrace status' no longer shows them";
   if (removal.stayingCount === 0) return undefined;

@@ -24,7 +24,7 @@ const POLL_MS = 5_000;
 /** A replica can become the leader for a better balance when it lacks no more records than this. */
 const LEADER_LAG_RECORDS_MAX = 1_000;
 
-/** A leader that does not know the newest members is an old one, and gives up long before this time. Milliseconds. */
+/** A leader that does not know the newest members has been deposed, and steps down long before this time. Milliseconds. */
 const OLD_LEADER_MS_MAX = 10_000;
 
 /** A replica of this broker. */
@@ -65,7 +65,7 @@ export interface PlacementParts {
   readonly leaders: Leaders;
   readonly brokers: Pick<KnownBrokers, 'askReplica' | 'isAnswering' | 'isDiskFull' | 'locationOf'>;
   readonly host: ReplicaHost;
-  /** See `ReplicaOptions.timeoutFactor`. Default 1. */
+  /** How many times longer than the default the election time-out is. Default 1. */
   readonly timeoutFactor?: number;
   /** Default: a hand-over begins at once. */
   readonly prepareHandOver?: (partitionId: number) => Promise<void>;
@@ -139,7 +139,7 @@ export class Placement {
     let isSettled = true;
     for (const id of partitionIds) if (!this.#isClosed && !(await this.#settle(id))) isSettled = false;
     if (this.#isClosed) return isSettled;
-    // Another partition may have no leader for long, and this one must not wait for it.
+    // Only the even sharing of leaders waits for all groups to settle: one may lack a leader for long, and urgent hand-overs must not wait.
     if (brokers.isDiskFull(nodeId)) await this.#leaveFullDisk();
     else if (await this.#yieldToBetterRanks()) return false;
     else if (isSettled) await this.#shareLeaders();
@@ -179,10 +179,10 @@ export class Placement {
     const { index, configuration } = local.members();
     const leader = local.lastLeader();
     const hasFollowed = group.replicas.some(({ id }) => id === leader.id);
-    // It has a group of its own. Which one stays is for an operator to decide: see `RivalLeaders`.
+    // The replica leads, or follows a leader outside this group: the partition has two groups. An operator decides which one stays.
     if (local.partition.status().role === 'leader' || (leader.isRecent && !hasFollowed)) return true;
     if (group.index < index) {
-      // A former leader may not know this replica yet. The log of the replica tells.
+      // The replica knows newer members than the leader that answered. That may be a deposed leader, so the replica is given time.
       const sinceMs = this.#aheadSinceMs.get(local) ?? clock.monotonicMs();
       this.#aheadSinceMs.set(local, sinceMs);
       if (leader.id !== 0 || clock.monotonicMs() - sinceMs < OLD_LEADER_MS_MAX * timeoutFactor) return false;
@@ -195,7 +195,7 @@ export class Placement {
     return false;
   }
 
-  /** Hands all partitions of this broker to others that accept the work that it must refuse. */
+  /** The disk is nearly full, so this broker must refuse work. Hands the partitions that it leads to brokers that can accept it. */
   async #leaveFullDisk(): Promise<void> {
     const { nodeId, leaders, log, host } = this.#parts;
     for (const id of host.partitionIds().filter((partitionId) => leaders.leaderOf(partitionId) === String(nodeId))) {
@@ -215,7 +215,10 @@ export class Placement {
     return others.filter((other) => canLead(other) && other.lagRecords <= LEADER_LAG_RECORDS_MAX && isFit(nodeIdOf(other.id)));
   }
 
-  /** Resolves with whether it should look again soon: after a hand-over, and while a witness leads. */
+  /**
+   * Hands partitions to brokers of a better leader rank: the preferred zone comes first, and a witness, which leads only until another
+   * broker can, comes last. Resolves with whether to poll again soon: after a hand-over, and while this broker leads as a witness.
+   */
   async #yieldToBetterRanks(): Promise<boolean> {
     const leadership = this.#leadership();
     const isWitness = leadership.rankOf(leadership.nodeId) === 'witness';

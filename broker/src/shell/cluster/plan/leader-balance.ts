@@ -1,4 +1,7 @@
-/** Decides which partitions a leader hands over: to a broker that should lead before it, or for an even share. */
+/**
+ * Decides which partitions a leader hands over: to a broker of a better rank (the preferred zone first, a witness last), or so that brokers
+ * of the same rank lead equally many.
+ */
 import { LEADER_RANKS, type LeaderRank } from '../../../core/membership/properties.ts';
 
 /** A partition that this broker leads, and the brokers that could lead it now. */
@@ -41,8 +44,8 @@ export function toBetterRanks({ nodeId, own, led, rankOf }: Leadership): readonl
 }
 
 /**
- * Returns one hand-over to a broker of the same rank that leads at least two partitions less, if none of that rank leads
- * more than this one. After a restart, the other brokers lead all partitions; so each gets its share back.
+ * Returns one hand-over to a broker of the same rank that leads at least two partitions fewer. Only the broker that leads the most in its
+ * rank hands over. This gives a restarted broker its share of the leaders back.
  */
 export function forEvenShare({ nodeId, own, led, rankOf }: Leadership): HandOver | undefined {
   const isPeer = (node: number): boolean => rankOf(node) === rankOf(nodeId);

@@ -15,7 +15,7 @@ export interface PartitionPlan {
   /** Whether clients can use the added ones. */
   readonly isComplete: boolean;
   readonly firstReplicas: FirstReplicas;
-  /** See `PartitionList.routedCount`. */
+  /** Gateways hash correlation keys and request ids over so many partitions. 0: over those that the cluster began with. */
   readonly routedCount: number;
   /** Undefined when all messages are where their correlation keys belong. */
   readonly messageMove: MessageMove | undefined;
@@ -57,7 +57,7 @@ export function planOf(state: State): PartitionPlan | undefined {
 function moveOf({ partition, routing, messageTransfers }: State, partitionCount: number): MessageMove | undefined {
   const previousCount = partition.addition?.value.previousCount ?? partitionCount;
   const { row = { partitionCount: previousCount, previousCount } } = routing;
-  // The next move begins when the last one is settled.
+  // No move is under way. If the number of partitions has changed again, the next move is reported as not yet begun.
   if (row.previousCount === row.partitionCount || row.completedAtMs !== undefined)
     return row.partitionCount === partitionCount ? undefined : { partitionCount, senders: row.partitionCount, done: 0 };
   const others = Array.from({ length: row.previousCount - 1 }, (_, index) => messageTransfers.takenFrom(index + 2));

@@ -1,6 +1,6 @@
 /**
- * The owner of the replicas on this broker. Nothing else opens or closes one, or moves its folder. The member decides
- * which replicas there shall be; whoever reads them is told through a `ReplicaObserver`.
+ * Keeps the replicas of this broker. Nothing else opens or closes one, or moves its folder. The member decides which replicas there shall
+ * be; whoever reads them is told through a `ReplicaObserver`.
  */
 
 import type { DiskState } from '../../../core/membership/properties.ts';
@@ -32,7 +32,7 @@ export interface ReplicaFolder extends ProvenanceStore, LevelStore {
   removePartition(id: number): Promise<void>;
   /** Moves the folder of a partition to a new place where no broker uses it, and resolves with that place. */
   setPartitionAside(id: number, cause: 'damaged' | 'outdated'): Promise<string>;
-  /** Whether all partitions of the cluster have existed. From then on, this broker does not begin new ones. */
+  /** Whether all partitions of the cluster have existed. From then on, this broker does not found any of them again. */
   readonly isClusterFounded: boolean;
   setClusterFounded(): Promise<void>;
 }
@@ -73,9 +73,9 @@ export interface ReplicaObserver {
 export interface ExportProgress {
   /** Position up to which the log of a partition is not needed. */
   neededAfter(partitionId: number): number;
-  /** See `OpenPartitionOptions.explainExporters`. */
+  /** Describes the exporters that keep the log from being deleted up to a position, for messages to the operator. */
   explain(partitionId: number, position: number): readonly string[];
-  /** See `OpenPartitionOptions.alertedPosition`. */
+  /** The position up to which alerts have read the log. */
   alertedPosition(partitionId: number): number;
   /** By the name of the exporter. */
   durablePositions(partitionId: number): Readonly<Record<string, number>>;
@@ -185,8 +185,8 @@ export class LocalReplicas {
   }
 
   /**
-   * Resolves with the reason if a replica cannot be opened. One that was being added when the disk filled up waits for space instead,
-   * because only the others can end work.
+   * Opens a replica that {@link reserve} has named, and resolves with the reason if it cannot. A still empty replica that finds the disk
+   * full is retried later instead of failing the start, because only the other replicas can finish work and so free space.
    */
   async openReserved(id: number, links: () => ReplicaLinks): Promise<OpenPartitionProblem | undefined> {
     const problem = await this.#openReplica(id, links());
@@ -271,8 +271,8 @@ export class LocalReplicas {
   }
 
   /**
-   * Removes the replicas of deleted partitions. The plan may be old, so the position decides: a partition that was added again
-   * has begun behind it. A replica without members has no data.
+   * Removes the replicas of deleted partitions. The plan may be old, and a partition with the same id may have been added again since. Its
+   * log begins after the position of the deletion, so it is kept. A replica without members has no data, and goes by its id alone.
    */
   async removeDeleted({ deletion, partitionCount }: PartitionPlan): Promise<void> {
     if (deletion === undefined) return;
@@ -289,7 +289,7 @@ export class LocalReplicas {
     return this.#giveUp(id, 'setAside', () => this.#moveAside(id, cause, reason));
   }
 
-  /** Another partition can be reached again. What was sent to it meanwhile is lost. */
+  /** Makes the replicas resend their unacknowledged commands to other partitions. Call it when another partition can be reached again. */
   repeatRequests(): void {
     for (const replica of this.#open.values()) replica.repeatRequests();
   }

@@ -1,4 +1,7 @@
-/** Submits the commands of all members at the replica of this broker, when it leads. */
+/**
+ * The leader's end of command forwarding: submits the commands of all members to this broker's replica. A sender repeats a command whose
+ * answer was lost, with the same request number. The receiver looks for that number in the log, so no command is applied twice.
+ */
 import { isRead, isWatch } from '../../../core/protocol/command-intents.ts';
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
@@ -65,10 +68,11 @@ export class CommandReceiver {
     if (this.#partition.status().role !== 'leader')
       return this.#unavailable(`this broker does not lead partition ${this.#partition.id}`, 'no');
     const { command, requestId, knownPosition } = submission;
-    // It changes nothing, and only the leader that processes it can answer.
+    // A read changes nothing, so it is safe to submit again. Its answer is not in the log anyway.
     if (onlyReads(command)) return this.submit({ ...submission, isRepeated: false }, signal);
     if (awaitsResult(command)) {
-      // It has a number of its own. Otherwise its rejection could answer the command that is submitted next.
+      // This command gets a new request number. With the original one, its rejection could be taken for the answer to the resubmitted
+      // command.
       const answer = await this.#partition.submit(awaitAgain(command, requestId), { signal });
       if (answer.kind !== 'record') return this.#unavailable(answer.reason, 'unknown');
       if (!isNotFound(answer.record)) return outcomeOf(answer);
@@ -94,8 +98,8 @@ export class CommandReceiver {
 }
 
 /**
- * Asks the engine for the result that an earlier attempt awaits. The command stands behind that attempt in the log,
- * so a rejection means that the attempt was never written, was rejected, or that its instance has ended.
+ * Makes the command that attaches the caller to the result that its earlier attempt awaits. It follows that attempt in the log, so a
+ * rejection means that the attempt was never written, that it was rejected, or that its instance has ended.
  */
 function awaitAgain(command: CommandOf<'PROCESS_INSTANCE_CREATION'>, requestId: number): AnyCommand {
   return { ...command, value: { ...command.value, awaitedBy: requestId } };

@@ -1,6 +1,7 @@
 /**
- * Sends the commands of this member to the leader of one partition. When the leader changes, they
- * are repeated at the new one, and none is applied twice. See README.md in this folder.
+ * Sends the commands of this member to the leader of one partition. When the leader changes, they are repeated at the new one, and none is
+ * applied twice. For that, each command has a request number that is stored with it in the log, and the leader looks for the number before
+ * it accepts a repeat.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
@@ -36,8 +37,8 @@ const LATE_ANSWER_MS = 100;
 /** Most commands of one partition that are repeated at the same time. */
 const REPEATED_COMMANDS_MAX = 10_000;
 /**
- * Commands that may wait for their way to another member, in bytes. Further ones are refused like those for a full inbox.
- * Commands that end work have four times the room there, too.
+ * Most bytes of commands that may wait to be sent to another member. Further commands are refused as by an overloaded partition. Exempt
+ * commands, which finish accepted work, have four times the room.
  */
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 const EXEMPT_QUEUE_BYTES_MAX = 4 * QUEUE_BYTES_MAX;
@@ -45,15 +46,15 @@ const EXEMPT_QUEUE_BYTES_MAX = 4 * QUEUE_BYTES_MAX;
 const ANSWER_TIMEOUT_MS = 60_000;
 /** Longest wait for the result of a process instance, in milliseconds: a week. */
 const RESULT_TIMEOUT_MS = 7 * 24 * 3_600_000;
-/** Why a partition has no leader for long. */
+/** The remedy in messages about a partition without a leader. */
 const MAJORITY = 'more than half of its brokers must run and reach each other';
 
-/** What the proxies of all partitions share. */
+/** What the proxies of all partitions share. A proxy is this member's stand-in for a partition, wherever its leader is. */
 export interface ProxyParts {
-  /** A random number of this process. The log has it with each activation for its workers. */
+  /** A random number of this process. Each activation records it, so that a leader can tell which member got the job. */
   readonly gateway: number;
   readonly peers: Peers;
-  /** Without it, partitions do not tell which jobs wait. */
+  /** Without it, a partition that another member leads cannot be asked which jobs wait. */
   readonly requests?: PeerRequests | undefined;
   readonly leaders: Leaders;
   readonly platform: Pick<Platform, 'clock' | 'timers'>;
@@ -61,7 +62,7 @@ export interface ProxyParts {
   nextRequestId(): number;
   /** Returns the rejection of a command that the feature level does not allow. Default: all are allowed. */
   readonly refusalOf?: ((command: AnyCommand) => AnyRecord | undefined) | undefined;
-  /** Whether that rejection is final. Default: it is. */
+  /** Whether this member knows the cluster's feature level, so that such a rejection is final. Default: it does. */
   readonly knowsLevel?: (() => boolean) | undefined;
   /** Takes the feature level that a leader has named. */
   readonly learnLevel?: ((level: number) => void) | undefined;
@@ -99,7 +100,7 @@ export class CommandSender {
     this.#local = local;
   }
 
-  /** See `Partition.submit`. */
+  /** Submits a command to the leader, and repeats it for a short time if the leader changes or does not answer. */
   async submit(command: AnyCommand, { exempt = false, allowance, waitsForLeader = true, signal }: SubmitOptions = {}): Promise<Answer> {
     const submission: Submission = {
       partitionId: this.#partitionId,
@@ -112,7 +113,7 @@ export class CommandSender {
       isRepeated: false,
     };
     const outcome = await this.#attempt(submission, signal);
-    // A leader that names its position is there, and takes the command at the second attempt.
+    // A new leader refuses a first attempt that may predate its leadership, and names its position. It accepts the second attempt.
     const hasLeader = outcome.committedPosition > 0;
     const isRepeated = mayRepeat(outcome) && (waitsForLeader || hasLeader || mayBeWritten(outcome.answer));
     const answer = isRepeated ? await this.#repeat(submission, outcome, signal) : outcome.answer;
@@ -152,8 +153,8 @@ export class CommandSender {
   }
 
   /**
-   * Repeats a command until it has an answer or the time is over. What may be written already is
-   * repeated together with a search for it.
+   * Repeats a command until it has an answer or the time is over. A command that may have been written already is marked `isRepeated`,
+   * which makes the leader search its log for it first.
    */
   async #repeat(first: Submission, failed: Outcome, signal: AbortSignal | undefined): Promise<Answer> {
     const { clock } = this.#parts.platform;
@@ -217,7 +218,7 @@ export class CommandSender {
   }
 
   #outcomeOf(leader: string, { isRepeated }: Submission, result: Uint8Array | RequestProblem): Outcome {
-    // A refusal says that nothing was written. Of a repeated command, nobody knows that.
+    // "Exhausted" tells the client that nothing was written. For a repeated command that is not certain, so it is "unavailable".
     if (isProblem(result) && result.isBusy)
       return isRepeated ? unavailable(result.problem, 'no') : outcomeOf({ kind: 'exhausted', reason: `${result.problem}; retry later` });
     // Without a majority nobody takes the place of a leader that is gone, so it stays the last known one.

@@ -1,4 +1,7 @@
-/** Registers the demands of this member at the leader of a partition that is another member. */
+/**
+ * Registers this member's demands for jobs at the leader of a partition, when another member leads it. A *demand* is a subscription to jobs
+ * of one type, with credits: each credit allows the leader to send one job.
+ */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Timers } from '../../platform/timers.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -84,7 +87,7 @@ export class DemandSession {
 
   #send(): void {
     if (this.#sending !== undefined || !this.#isOpen) return;
-    // The message also has what changes in the same turn.
+    // The send waits for a microtask, so that all changes of the same turn go into one message.
     this.#sending = Promise.resolve().then(async () => {
       const isTaken = await this.#sendChanges();
       this.#sending = undefined;

@@ -1,4 +1,7 @@
-/** Finds out what became of commands whose answers were lost: the log has them, or nobody has. */
+/**
+ * Finds out what became of a command whose answer was lost, by searching the leader's log for its request number. Either the log has the
+ * command, and the event or rejection that followed is its answer, or the command was never written and can be submitted again.
+ */
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../core/protocol/value-types.ts';
 import type { Answer, Partition, RecordReader } from '../../partition/replica/partition.ts';
@@ -18,7 +21,7 @@ const ANSWER_WAIT_MS = 1_000;
 /** What was read is kept for so long after the last search, in milliseconds. */
 const KEPT_MS = 10_000;
 
-/** Commands whose first event is not their answer: that comes later, or has more than the event. */
+/** Value types whose commands are not answered by their first event: the answer comes later, or contains more than the event. */
 const ANSWERED_LATER: ReadonlySet<ValueTypeName> = new Set(['MESSAGE_CORRELATION', 'SCHEDULE', 'USER_TASK']);
 /** The events that answer commands about a run. The others are answered with a view of the run, which is not in the log. */
 const RUN_ANSWERS: Readonly<Record<string, string>> = { SEND: 'SENT', LINK: 'LINKED', DELETE: 'DELETED' };
@@ -79,7 +82,10 @@ export class EarlierCommands {
     }
   }
 
-  /** A section that begins too late for a new search ends later, because others may still read it. */
+  /**
+   * Returns a section that covers the log after a position. A section that it replaces stays open until its timer ends, as searches may
+   * read it.
+   */
   #sectionAfter(after: number): Section {
     let section = this.#section;
     if (section === undefined || !section.isOpen || section.after > after) {
@@ -152,7 +158,10 @@ function add(byRequest: Map<number, Found>, byPosition: Map<number, Found>, reco
   if (record.recordType === 'COMMAND_REJECTION' || (record.valueType === found.command.valueType && !isNote(record))) found.answer = record;
 }
 
-/** A run that loses its id writes down the answer to its own request, for repeats of that. */
+/**
+ * Whether the event only stores the answer to another, earlier request: a run that loses its id to a new run records its own creation, so
+ * that repeats of that request are still recognized. Such an event is not the answer to the command that caused it.
+ */
 function isNote(event: AnyRecord): boolean {
   return event.valueType === 'PROCESS_INSTANCE_CREATION' && event.intent === 'JOINED' && event.value.processInstanceKey >= 0;
 }

@@ -1,4 +1,7 @@
-/** The jobs of a partition that workers of this member have. */
+/**
+ * Tracks which activated jobs of a partition the workers of this member hold. A new leader asks for them, and returns to the queue the jobs
+ * that were activated for this member but never reached a worker.
+ */
 import type { CommandOf } from '../../../core/protocol/record.ts';
 import type { ActivatedJob, Answer } from '../../partition/replica/partition.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -22,7 +25,7 @@ export class HeldJobs {
   readonly #clock: Clock;
   /** Ends of the leases by job key, in milliseconds since 1970, by the clock of the leader. */
   readonly #deadlines = new Map<number, number>();
-  /** What the clock of the leader has shown when the monotonic clock of this member was 0, at most. The clocks can differ. */
+  /** The leader's time minus this member's monotonic time, as last seen. It converts between the two clocks, which can differ. */
   #leaderStartMs = 0;
   #cleanAt = CLEANED_JOBS_MIN;
 
@@ -51,8 +54,9 @@ export class HeldJobs {
   }
 
   /**
-   * Must be called with each answer to a command about a job. `deadlineMs`: what {@link deadlineOf} said when the command
-   * was sent. A worker may have got the job again since. A lease that is renewed here is held here, whoever gave the job.
+   * Must be called with each answer to a command about a job. `deadlineMs`: what {@link deadlineOf} returned when the command was sent. If
+   * it has changed, a worker has got the job again, and the answer is ignored. A job whose lease is renewed through this member counts as
+   * held here, even if another member delivered it.
    */
   answered(command: CommandOf<'JOB'> | CommandOf<'JOURNAL'>, answer: Answer, deadlineMs: number | undefined): void {
     if (answer.kind !== 'record' || this.#deadlines.get(command.key) !== deadlineMs) return;
@@ -65,7 +69,7 @@ export class HeldJobs {
     const isRejected = recordType === 'COMMAND_REJECTION';
     // The answer to a command that changes several attributes may not have the new deadline.
     const isMoved = intent === 'UPDATE_TIMEOUT' || (intent === 'UPDATE' && value.changedAttributes.includes('timeout'));
-    // A token may be refused because another worker of this member has the job.
+    // A command with a lease token may be rejected because the job has gone to another worker of this member, so the job stays held.
     if (isRejected ? rejectionType === 'NOT_FOUND' && value.leaseToken === '' : ENDINGS.has(intent)) this.#deadlines.delete(key);
     else if (isMoved && !isRejected) this.#hold(key, timestampMs + value.timeout, timestampMs);
   }

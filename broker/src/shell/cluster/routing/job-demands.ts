@@ -1,6 +1,7 @@
 /**
- * The demand for jobs of this member at one partition. It is registered wherever the leader is, and
- * moves with it.
+ * This member's demands for jobs at one partition. A *demand* is a subscription to jobs of one type, with credits: each credit allows one
+ * more job. The demands are attached to the local replica while it leads. Otherwise they are registered at the leader, in a *session* that
+ * is replaced whenever the leader changes.
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { CancelNotices } from '../../partition/replica/jobs/cancel-notices.ts';
@@ -51,7 +52,7 @@ export class JobDemands {
     this.#local = local;
   }
 
-  /** See `Partition.openJobDemand`. */
+  /** Opens a demand, which has no credits at first. */
   open(subscription: JobSubscription): JobDemand {
     const demand = new ProxyDemand(++this.#lastDemand, { ...subscription, gateway: this.#parts.gateway }, this);
     this.#demands.set(demand.id, demand);
@@ -59,7 +60,7 @@ export class JobDemands {
     return demand;
   }
 
-  /** See `Partition.onJobsCanceled`. The leader tells only members that are registered. */
+  /** Calls the listener when activated jobs are canceled. The leader tells only registered members, so this registers, too. */
   onCanceled(listener: CanceledJobsListener): Cancel {
     const stop = this.#canceled.listen(listener);
     if (this.#session === undefined) this.#register();
@@ -71,7 +72,7 @@ export class JobDemands {
     for (const job of jobs) this.#canceled.add(job);
   }
 
-  /** Called by a demand of another member's partition when it has new credits or was closed. */
+  /** Called by a demand when it is closed, or gets new credits while another member leads. */
   changed(demand: ProxyDemand): void {
     if (demand.isClosed) this.#demands.delete(demand.id);
     if (this.#session === undefined) this.#register();
@@ -107,8 +108,8 @@ export class JobDemands {
   }
 
   /**
-   * Registers again if this member is the leader. Must be called when it asks for that, and when a
-   * connection to it was opened or has ended.
+   * Registers again if `member` is the leader of the current session. Call it when that member asks for it, and when a connection to it was
+   * opened or has ended.
    */
   registerAt(member: string): void {
     if (this.#session?.leader === member) this.#register();
@@ -141,7 +142,7 @@ export class JobDemands {
     const leader = this.#leader;
     if (this.#isClosed || leader === undefined || leader === this.#parts.peers.id) return;
     const heldJobs = (): readonly number[] => this.#held.keys();
-    // A demand that has ended may have left an activation without an answer.
+    // A member that has ever had a demand registers even if none is open: a job may have been activated for it and never delivered.
     if (this.#lastDemand === 0 && !this.#canceled.hasListeners && heldJobs().length === 0) return;
     const { peers, gateway } = this.#parts;
     const failed = (): void => this.#after(REGISTER_PAUSE_MS, () => this.#register());

@@ -1,4 +1,7 @@
-/** Gives the jobs of a partition that this broker leads to the workers of other members. */
+/**
+ * The leader's end of job delivery to the workers of other members. Each member registers a *session* with its *demands*: subscriptions to
+ * jobs of one type, with a credit for each job that may be sent. Jobs that a member does not accept return to the queue.
+ */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { WorkerSlots } from '../../partition/replica/jobs/worker-slots.ts';
 import type { ActivatedJob, CanceledJob, JobDemand, Partition } from '../../partition/replica/partition.ts';
@@ -23,7 +26,7 @@ export const RECEIPT_TIMEOUT_MS = 5_000;
  */
 const UNACKNOWLEDGED_BYTES_MAX = 8 * 1024 * 1024;
 
-/** A worker of another member that reports its slots. */
+/** A worker of another member that reports how many jobs it holds and how many it has room for. */
 interface ServedWorker {
   readonly id: number;
   readonly slots: WorkerSlots;
@@ -82,7 +85,7 @@ export class JobServer {
     const session = this.#sessions.get(member);
     if (session?.number !== number) return { problem: `this broker does not know registration ${number} of member ${member}` };
     for (const change of changes) this.#change(session, change);
-    // Deliveries that have failed leave credits behind. The member asks without changes now and then.
+    // A failed delivery leaves its credits unused. They are offered again when the member sends its periodic check, which has no changes.
     if (changes.length === 0) this.#offerAll(session);
     return undefined;
   }
@@ -158,7 +161,7 @@ export class JobServer {
   }
 
   #deliver(session: Session, served: ServedDemand, jobs: readonly ActivatedJob[], truncated: boolean): false | Promise<boolean> {
-    // These credits were passed on while there was room. They are passed on again when there is.
+    // The credits were passed to the partition before the member reached its byte limit. They are offered again when it is below.
     if (session.unacknowledgedBytes >= UNACKNOWLEDGED_BYTES_MAX) return false;
     const { id: partitionId } = this.#partition;
     const { member, number } = session;
@@ -180,7 +183,8 @@ export class JobServer {
   #acknowledged(session: Session, served: ServedDemand, result: Uint8Array | RequestProblem): boolean {
     if (isProblem(result)) {
       if (result.kind === 'refused') this.#close(session, served);
-      // A member that crashes or is slow may have passed the jobs on. One that stands still refuses them when it wakes.
+      // Without a receipt, a crashed or slow member may have passed the jobs to workers, so they keep their leases. A member that was
+      // paused refuses them when it wakes, so they can return to the queue.
       return result.kind === 'unknown' && result.isSilent !== true;
     }
     const receipt = decodeReceipt(result);

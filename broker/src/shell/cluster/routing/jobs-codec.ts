@@ -1,13 +1,14 @@
 /**
- * Demand for jobs, and activated jobs, as bytes of the topic `jobs`. Counts are totals since a demand
- * was opened, so a message that is repeated or comes late does no harm.
+ * The wire format of the topic `jobs`, between a member and the leader of a partition. A *demand* is a member's subscription to jobs of one
+ * type, and it grants a credit for each job that the leader may send. Counts are totals since the demand was opened, so a message that is
+ * repeated or comes late does no harm.
  */
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ActivatedJob, CanceledJob, JobSubscription } from '../../partition/replica/partition.ts';
 import type { LeftJobs } from './held-jobs.ts';
 
-/** What a worker asks for, without its function. */
+/** What a worker asks for, without the callback that delivers the jobs. */
 export type JobSelection = Omit<JobSubscription, 'deliver'>;
 
 /** Jobs that were granted and received since a demand was opened. */
@@ -16,7 +17,7 @@ export interface JobCounts {
   readonly received: number;
 }
 
-/** How full the worker of a demand is. Its id holds within one session. */
+/** How many jobs the worker of a demand holds, and for how many it has room. The id is valid within one session. */
 export interface SlotReport {
   readonly workerId: number;
   readonly held: number;
@@ -65,7 +66,9 @@ export interface RegisterMessage {
   readonly committedPosition: number;
 }
 
-/** From a member that stops to all others: name these jobs in my place. */
+/**
+ * From a member that stops to all others: the jobs that its workers hold. The others report them to the leader as their own from now on.
+ */
 interface LeaveMessage extends LeftJobs {
   readonly kind: 'leave';
   /** As in a {@link DemandMessage}. */

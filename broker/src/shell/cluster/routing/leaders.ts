@@ -1,6 +1,9 @@
-/** Which member leads a partition: what requests need to find their way. */
+/** Which member leads each partition, for routing commands and requests. */
 
-/** The leaders of all partitions, as far as this member knows. A member that does not lead refuses. */
+/**
+ * The leaders of all partitions, as far as this member knows. Stale knowledge is safe, because a member that no longer leads refuses the
+ * request.
+ */
 export interface Leaders {
   /** Id of the member that leads a partition, counted from 1. Undefined when none is known. */
   leaderOf(partitionId: number): string | undefined;

@@ -1,6 +1,6 @@
 /**
- * All partitions of the cluster for the gateway of this member, and the replicas of this member for
- * the others. See README.md in this folder.
+ * Connects this member with the leaders of all partitions, in both directions. Its gateway gets a proxy for each partition, which reaches
+ * the leader wherever that is. Its own replicas are served to the other members: commands, jobs and records.
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { PROCESS_REQUESTS_MAX } from '../../../core/protocol/record.ts';
@@ -25,9 +25,12 @@ import { UnclaimedJobs } from './unclaimed-jobs.ts';
 const PROCESSES = 2 ** 20;
 /** Longest wait of a member that stops until the others have taken over its jobs, in milliseconds. */
 const LEAVE_MS_MAX = 2_000;
-/** How many members that have stopped are remembered. */
+/** How many stopped members, whose jobs this one has taken over, are remembered for each partition. */
 const LEFT_GATEWAYS_MAX = 16;
-/** A member notes so often that it runs. After a pause of {@link STALL_MS}, leaders may have taken their deliveries back. Milliseconds. */
+/**
+ * A timer fires this often to detect pauses of this process. After a pause of {@link STALL_MS}, leaders may have returned the jobs that
+ * they were delivering to the queue, so those deliveries must be refused. Milliseconds.
+ */
 const AWAKE_MS = 1_000;
 const STALL_MS = RECEIPT_TIMEOUT_MS - 2 * AWAKE_MS;
 
@@ -63,7 +66,7 @@ export class PartitionProxies {
   readonly #removeListeners: readonly (() => void)[];
   /** Members with an open connection. */
   readonly #connected = new Set<string>();
-  /** By partition, the gateways that have left their jobs to this member. */
+  /** By partition: the process numbers of the stopped members whose jobs this member has taken over. */
   readonly #left = new Map<number, readonly number[]>();
   #awakeMs: number;
   #cancelAwake: Cancel | undefined;
@@ -121,8 +124,8 @@ export class PartitionProxies {
   }
 
   /**
-   * Tells all other members which jobs the workers of this one have, so that the next leader can return the others
-   * to the queue. Call it before a planned stop, when the gateway gives out no more jobs.
+   * Tells all other members which jobs the workers of this one hold, so that a leader returns only the other activated jobs to the queue.
+   * Call it before a planned stop, when the gateway gives out no more jobs.
    */
   async leaveJobs(): Promise<void> {
     const { peers } = this.#options;
@@ -211,7 +214,9 @@ export class PartitionProxies {
     if (this.#leads(partitionId)) this.#checkHeld(partitionId, gateway);
   }
 
-  /** For this member's own gateway, and those that have left their jobs to it. */
+  /**
+   * Returns to the queue the jobs that were activated for a gateway but that no worker holds: this member's own, or one that has stopped.
+   */
   #checkHeld(partitionId: number, gateway: number): void {
     this.#served.get(partitionId)?.unclaimed.check(gateway, () => this.partition(partitionId).held.keys());
   }
@@ -256,7 +261,7 @@ export class PartitionProxies {
   }
 }
 
-/** Returns a function that counts request numbers of this process. See `SubmitOptions.requestId`. */
+/** Returns a generator of request numbers that are unique in the cluster. The log stores them, so that repeats are recognized. */
 function requestNumbers(process: number): () => number {
   const first = process * PROCESS_REQUESTS_MAX;
   let count = 0;

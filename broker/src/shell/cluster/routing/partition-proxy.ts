@@ -28,7 +28,7 @@ export class PartitionProxy implements Partition {
   readonly id: number;
   readonly number: number;
   readonly demands: JobDemands;
-  /** The activated jobs that this member names to a new leader. */
+  /** The activated jobs that this member's workers hold. They are reported to each new leader, which returns the others to the queue. */
   readonly held: HeldJobs;
   /** The replica of this member, if it has one. */
   #local: Partition | undefined;
@@ -70,7 +70,10 @@ export class PartitionProxy implements Partition {
     return answer;
   }
 
-  /** A member that has just started, or is cut off, may know an earlier level than the leader has. So that decides. */
+  /**
+   * Handles a command that needs a higher feature level than this member knows of. A member that has just started, or is cut off, may be
+   * out of date, so it asks the leader for the level before it rejects the command.
+   */
   async #submitAboveLevel(command: AnyCommand, options: SubmitOptions | undefined): Promise<Answer> {
     const { knowsLevel, leaders, learnLevel, refusalOf } = this.#parts;
     if (knowsLevel?.() === false || leaders.leaderOf(this.id) === undefined) return UNKNOWN_LEVEL;

@@ -1,6 +1,6 @@
 /**
- * Reads the committed records of a partition that has no replica on this member. The leader answers.
- * Each request stands for itself, so a change of the leader needs nothing.
+ * Reads the committed records of a partition that has no replica on this member. The leader answers. Each request names its position, so
+ * the leader keeps no state and may change at any time.
  */
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
@@ -74,8 +74,8 @@ export async function readForMember(partition: Partition, request: ReadRequest, 
 }
 
 /**
- * Resolves when there is a record. The log has entries that are none, such as the first one of a leader: a caller that
- * was told of them would ask for the same position again and again.
+ * Resolves when there is a record. Some Raft entries hold no record, such as the first one of a leader. A caller that was woken for those
+ * would ask for the same position again and again.
  */
 async function nextRecord(reader: RecordReader, cancelled: AbortSignal): Promise<void> {
   while (!cancelled.aborted && (await reader.next(1)).length === 0) await reader.more(cancelled);

@@ -1,4 +1,7 @@
-/** Keeps the leader of a partition informed of how full the workers of this member are. */
+/**
+ * Keeps the leader of a partition informed of how many jobs each worker of this member holds and has room for. The reports travel with the
+ * changes of the worker's *demands*, its subscriptions to jobs.
+ */
 import type { WorkerSlots } from '../../partition/replica/jobs/worker-slots.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import type { ProxyDemand } from './job-demands.ts';

@@ -8,14 +8,14 @@ import type { Answer, SubmitOptions } from '../../partition/replica/partition.ts
 export interface Submission {
   readonly partitionId: number;
   readonly command: AnyCommand;
-  /** See `SubmitOptions.requestId`. */
+  /** A number that is unique in the cluster. The log stores it with the command, so that the leader can recognize a repeat. */
   readonly requestId: number;
   readonly exempt: boolean;
-  /** An older leader ignores it, and treats the command as new work. */
+  /** Set if the command creates a run on behalf of accepted work, which is admitted more readily. An older leader treats it as new work. */
   readonly allowance?: SubmitOptions['allowance'];
   /** Whether the caller may cancel the request before it is answered. */
   readonly isCancellable: boolean;
-  /** A committed position that was known before the first attempt. The command can only be behind it. */
+  /** A position that was known to be committed before the first attempt. If the command is in the log, it comes after this position. */
   readonly knownPosition: number;
   /** An earlier attempt has no answer, so the command may be in the log. */
   readonly isRepeated: boolean;
@@ -29,8 +29,8 @@ export interface Outcome {
   /** The member that leads in the view of the one that has answered. Empty when it knows none. */
   readonly leader: string;
   /**
-   * When it is not 0, the command comes from before the current leadership. It was not written, and
-   * must be sent again with this known position, unless it was repeated meanwhile.
+   * Not 0 if the leader has refused a first attempt that may predate its leadership. The command was not written, and must be sent again
+   * with this as its `knownPosition`, unless it was repeated meanwhile.
    */
   readonly committedPosition: number;
 }
@@ -39,7 +39,7 @@ const IS_EXEMPT = 1;
 const IS_CANCELLABLE = 2;
 const IS_REPEATED = 4;
 const HAS_CAUSE = 8;
-/** Its index is in the two bits above those. */
+/** The index of the allowance is stored in the two bits above the flags. */
 const ALLOWANCE = [undefined, 'retry', 'handler'] as const;
 const ALLOWANCE_SHIFT = 4;
 const KINDS = ['record', 'exhausted', 'tooLarge', 'unavailable'] as const;
@@ -47,7 +47,7 @@ const WRITTEN = ['no', 'unknown'] as const;
 
 const scratch = new ByteWriter();
 
-/** Copies into Node's pool: memory of its own costs a small message more than to encode it. */
+/** Copies into Node's buffer pool, because allocating separate memory for a small message costs more than encoding it. */
 function takeScratch(): Uint8Array {
   return Buffer.from(scratch.view(0, scratch.length));
 }
@@ -105,7 +105,7 @@ export function encodeOutcome({ answer, isAnswerLost, leader, committedPosition 
     return takeScratch();
   }
   scratch.text(answer.reason);
-  // Only a gateway that names an allowance gets this byte.
+  // Only a gateway that has sent an allowance gets this extra byte, so older gateways never see it.
   if (answer.kind === 'exhausted' && answer.isPastAllowance) scratch.byte(1);
   if (answer.kind === 'unavailable') {
     scratch.byte(WRITTEN.indexOf(answer.written));

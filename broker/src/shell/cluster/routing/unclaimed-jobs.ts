@@ -1,6 +1,7 @@
 /**
- * Returns activated jobs to the queue that have certainly reached no worker: their gateway has registered anew, which ends its
- * earlier deliveries, and has not named them. Their retries stay as they are. The jobs of a gateway that has died keep their leases.
+ * Returns to the queue the activated jobs that have certainly reached no worker, for example because the leader changed during their
+ * delivery. That is certain when their gateway has registered anew, which ends its earlier deliveries, and has not listed them as held.
+ * Their retries stay as they are. The jobs of a gateway that has died keep their leases.
  */
 import { job } from '../../../core/protocol/values/job.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
@@ -22,7 +23,10 @@ export class UnclaimedJobs {
     this.#timers = timers;
   }
 
-  /** Returns the jobs of a gateway that are neither in `heldJobs` nor claimed meanwhile. Only for a leader. */
+  /**
+   * After {@link CLAIM_MS}, returns to the queue the gateway's jobs that are not in `heldJobs` and were not sent meanwhile. Only for a
+   * leader.
+   */
   check(gateway: number, heldJobs: () => readonly number[]): void {
     const claimed = new Set<number>();
     this.#checks.set(
@@ -31,7 +35,7 @@ export class UnclaimedJobs {
     );
   }
 
-  /** Must be called with jobs that are sent to other members. */
+  /** Must be called with jobs that are sent to other members, so that the checks under way do not return them to the queue. */
   claim(jobKeys: readonly number[]): void {
     for (const claimed of this.#checks.keys()) for (const key of jobKeys) claimed.add(key);
   }

@@ -1,4 +1,7 @@
-/** The feature level of the cluster and the builds of its members, as far as one member knows them. */
+/**
+ * The feature level of the cluster and the builds of its members, as far as one member knows them. The level says which records and formats
+ * may be written. It only rises, when an operator finalizes a rolling upgrade.
+ */
 import type { BuildProperties } from '../../../core/membership/properties.ts';
 import { type Build, levelRejection } from '../../../core/protocol/levels.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
@@ -52,7 +55,7 @@ export class FeatureLevel {
     return this.isKnown ? this.reached : this.common;
   }
 
-  /** The level that logs have named. The partitions reach a new one within moments of each other, and leaders raise old data at once. */
+  /** The highest level that any log is known to have, and at least this build's minimum: leaders raise older data to that at once. */
   get reached(): number {
     return Math.max(this.build.levels.min, this.#known);
   }
@@ -73,7 +76,7 @@ export class FeatureLevel {
     return { build, levelMin: levels.min, levelMax: levels.max, level: Math.max(this.#parts.store?.level ?? 0, ...this.#parts.logged()) };
   }
 
-  /** For the hello. A member whose build does not support the level in force is refused. */
+  /** For the handshake between members, which refuses a member whose build does not support the level in force. */
   get hello(): BuildProperties {
     return { ...this.properties, level: this.#known };
   }
@@ -90,7 +93,7 @@ export class FeatureLevel {
   /** Returns the rejection of a command above the level. It must not be sent: an older leader would misread it. */
   refusalOf(command: AnyCommand): AnyRecord | undefined {
     const { levels } = this.build;
-    // The level in force costs a look at all members, and is never below the stored one.
+    // The stored level is checked first: it is never above the level in force, and computing that one visits all members.
     return levels.above(Math.max(levels.min, this.#parts.store?.level ?? 0), command) && levelRejection(levels, this.level, command);
   }
 
@@ -113,7 +116,7 @@ export class FeatureLevel {
     return this.#store();
   }
 
-  /** If this fails, an older build still finds the level in the replicas. */
+  /** A failure is only logged: an older build would still find the level in the replicas, and refuse them. */
   async #store(): Promise<void> {
     const { store, log } = this.#parts;
     const { level } = this.properties;

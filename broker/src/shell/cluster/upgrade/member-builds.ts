@@ -1,4 +1,4 @@
-/** The builds of the other members, from their hellos and from gossip. */
+/** The builds of the other members, from the handshakes (hellos) of their connections and from gossip. */
 import type { BuildProperties } from '../../../core/membership/properties.ts';
 import type { ConnectedPeers } from '../peers/connected-peers.ts';
 import type { Topology } from '../view/topology.ts';
@@ -24,7 +24,7 @@ export class MemberBuilds {
       const alive = (status === 'alive' || status === 'suspect') && !this.#peers.hasEnded(id);
       const build = this.of(id);
       if (id === this.#peers.id || build === undefined || (!alive && properties.partitions.length === 0)) return [];
-      // The level in a hello is as old as the connection.
+      // The level comes from gossip, because the one in a hello is as old as the connection.
       return { ...build, level: properties.build?.level ?? 0, member: id, alive };
     });
   }

@@ -4,5 +4,5 @@ import { engineFingerprint } from '../../../gen/engine.ts';
 import { zoneRulesVersion } from '../../platform/clock.ts';
 import { brokerVersion } from '../../platform/version.ts';
 
-/** Commands have the same results only with the same engine and the same rules of time zones, which come with Node. */
+/** The id covers all that decides the result of a command: the version, the engine, and the time zone rules that come with Node. */
 export const ownBuild: Build = { id: `${brokerVersion}-${engineFingerprint}-tz${zoneRulesVersion}`, levels: LEVELS };

@@ -23,7 +23,7 @@ export interface BrokerView {
   readonly gatewayAddress: string;
   readonly version: string;
   readonly alive: boolean;
-  /** True if it counts as alive, but was asked in vain. What is known of it may be old. */
+  /** True if gossip counts it as alive, but it has not answered a query. What is known of it may be old. */
   readonly isSilent?: boolean;
   /** Undefined if the broker was not seen since this member started. */
   readonly location?: Location | undefined;
@@ -36,7 +36,7 @@ export interface BrokerView {
   readonly clockProblem?: string | undefined;
 }
 
-/** An exporter of one broker. See `ExporterStatus`. */
+/** The state of an exporter on one broker, and its progress in each partition. */
 export interface ExporterView {
   readonly name: string;
   readonly state: 'starting' | 'running' | 'failing' | 'paused';

@@ -15,7 +15,7 @@ export class ClusterPartitions {
   /** Number of partitions, with those that are being added or deleted. */
   #plannedCount: number;
 
-  /** `reach` returns the way of clients to a partition. `grown` is called when they can use more partitions. */
+  /** `reach` returns the object through which clients use a partition. `grown` is called when they can use more partitions. */
   constructor(firstCount: number, reach: (id: number) => Partition | undefined, grown: () => void = () => undefined) {
     this.#plannedCount = firstCount;
     this.#reach = reach;
@@ -61,7 +61,7 @@ export class ClusterPartitions {
     if (!this.use({ partitionCount: removal?.isClosed === true ? removal.stayingCount : completeCount, routedCount, removal })) return [];
     this.#plannedCount = Math.max(this.#plannedCount, partitionCount);
     if (isComplete) return [];
-    // With another folder, the broker may have had a replica and lost it with its disk.
+    // The data folder must be that of the plan. With another one, the broker may have had a replica and lost it, so it must join anew.
     const own = firstReplicas.filter((first) => first.nodeId === nodeId && first.folderId === folderId);
     return own.map(({ partitionId }) => ({
       partitionId,

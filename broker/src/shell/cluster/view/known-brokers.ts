@@ -24,7 +24,7 @@ export class KnownBrokers {
     this.#clusterSize = clusterSize;
   }
 
-  /** Ordered by node id. One that has ended without replicas is not missed, and left out. */
+  /** Ordered by node id. A dead broker without replicas is left out, because nothing depends on it. */
   others(): readonly BrokerView[] {
     const others = this.#topology.members().filter(({ id, properties }) => id !== this.#peers.id && properties.kind === 'broker');
     const views = others.map((member) => this.#viewOf(member));

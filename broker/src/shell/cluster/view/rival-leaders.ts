@@ -1,7 +1,7 @@
 /**
- * Notices that this member and another one lead the same partition for long. Then its replicas are in two
- * groups that know nothing of each other, for example after `millrace recover` on two brokers.
- * Gossip only raises the suspicion, because it goes on naming a leader that has died. The other member must say so itself.
+ * Detects a split brain: this member and another one lead the same partition for a long time. Then its replicas are in two groups that know
+ * nothing of each other, for example after `millrace recover` on two brokers. Gossip only raises the suspicion, because it goes on naming a
+ * leader that has died. The other member must confirm it.
  */
 
 import { isLeader, type MemberProperties } from '../../../core/membership/properties.ts';
@@ -9,7 +9,10 @@ import type { MemberStatus } from '../../../core/membership/types.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 
-/** An old leader gives up within a second after it has lost the others. Milliseconds, at the default election time-out. */
+/**
+ * How long both must lead before it is reported. A deposed leader steps down within a second. Milliseconds, at the default election
+ * time-out.
+ */
 const RIVAL_MS = 5_000;
 /** Time between two queries to a suspected member, and before the first one. Milliseconds. */
 const ASK_MS = 1_000;
@@ -34,7 +37,7 @@ interface Rival {
 export interface RivalParts {
   readonly clock: Clock;
   readonly log: Logger;
-  /** See `ReplicaOptions.timeoutFactor`. */
+  /** How many times longer than the default the election time-out is. */
   readonly timeoutFactor: number;
   /** Asks a member whether it leads a partition now. Resolves with false if it does not answer. */
   readonly confirmsLead: (member: string, partition: number) => Promise<boolean>;

@@ -105,7 +105,7 @@ export class Topology {
   /** Returns how long this member has known no leader of a partition, in milliseconds. 0 while it knows one. */
   leaderlessMs(partition: number): number {
     if (this.leaderOf(partition) !== undefined) return 0;
-    // Without its brokers, nobody has told of the partition yet.
+    // If no broker of the partition has been seen yet, it counts as leaderless since this member started.
     const sinceMs = this.#leaderlessSinceMs.get(partition) ?? this.#startMs;
     return this.#options.platform.clock.monotonicMs() - sinceMs;
   }
@@ -206,7 +206,10 @@ export class Topology {
     }
   }
 
-  /** Any number of gateways can come and go. A broker with replicas is missing, however long it is gone. */
+  /**
+   * Forgets departed members without replicas, because any number of gateways can come and go. A broker with replicas stays listed as
+   * missing.
+   */
   #forgetGone(): void {
     const known = new Set(this.#membership.members.map(({ id }) => id));
     for (const [id, { properties }] of this.#members) if (!known.has(id) && properties.partitions.length === 0) this.#members.delete(id);
