@@ -18,9 +18,12 @@ export interface CallFailure extends Refusal {
 }
 
 export interface CallOptions {
-  /** The call has the rights of this caller. The cluster believes that if the channel's own name may `forward`. */
+  /**
+   * The call is made on behalf of this caller. The cluster accepts that only if the channel's own credentials have the permission
+   * `forward`.
+   */
   readonly caller?: Caller | undefined;
-  /** Then the call ends with DEADLINE_EXCEEDED, ms. Default: never for a stream, {@link CALL_TIMEOUT_MS} otherwise. */
+  /** After this time the call ends with DEADLINE_EXCEEDED, ms. Default: never for a stream, {@link CALL_TIMEOUT_MS} otherwise. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -42,7 +45,7 @@ export interface ChannelStream<Request> {
   write(request: Request): void;
   /** Says that no more requests follow. */
   end(): void;
-  /** Stops the responses, and lets the cluster feel it. Some that were already read may still come. */
+  /** Stops reading responses, so that flow control slows the cluster down. Some that were already read may still come. */
   pause(): void;
   resume(): void;
   /** Gives the call up. */

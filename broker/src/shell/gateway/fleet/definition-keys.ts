@@ -1,6 +1,7 @@
 /**
- * A definition has the same counter in all clusters of a fleet, but each puts its own id into the key. Clients see one key,
- * with the id of the fleet's first home.
+ * Translates the keys of deployed definitions between one cluster and the clients of its fleet. A definition has the same counter in all
+ * clusters, but each cluster puts its own id into the key. Clients see a single key, with the id of the fleet's first home (the cluster
+ * that takes deployments).
  */
 import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 
@@ -12,12 +13,15 @@ export interface DefinitionKeys {
   toCluster(fleetKey: bigint): bigint;
 }
 
-/** The two ids change places. So a key with the cluster's own id names no definition in it, as in all other clusters. */
+/**
+ * The translation swaps the two cluster ids. So a client's key with this cluster's own id names no definition here, as in all other
+ * clusters.
+ */
 export function definitionKeysOf(clusterId: number, keyClusterId: number): DefinitionKeys {
   const [own, shown] = [partitionNumber(clusterId, 1), partitionNumber(keyClusterId, 1)];
   let [lastKey, lastResult] = [0n, 0n];
   const swap = (key: bigint): bigint => {
-    // Most keys in a row are the same.
+    // Consecutive keys are mostly the same, so the last result is cached.
     if (key === lastKey) return lastResult;
     const partition = partitionOfKey(key);
     lastKey = key;

@@ -1,4 +1,4 @@
-/** The method that carries jobs. It is the generated one with a faster encoder. */
+/** The gRPC method by which a proxy fetches jobs from a cluster. It is the generated one with a faster encoder. */
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { FeedRequest, FeedResponse, JobFeedService } from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 

@@ -1,4 +1,4 @@
-/** The list of clusters between its value, which `core/protocol/fleet-list.ts` reads, and its message in the contract. */
+/** Converts the list of a fleet's clusters between its stored form (`core/protocol/fleet-list.ts`) and its protobuf message. */
 import { type ClusterEntry, type ClusterList, ClusterState } from '@millrace/proto/v1/fleet';
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import { PLACE_OF_ALL } from '../../../core/protocol/message-places.ts';
@@ -10,7 +10,7 @@ const STATES = {
   lost: ClusterState.CLUSTER_STATE_LOST,
 } as const;
 
-/** The contract leaves out how far the places of messages are settled: only the clusters act on that. */
+/** The message leaves out the fields that track where message subscriptions are being copied to, because only the clusters act on them. */
 export function listMessage({ clusters, hasPlaces: _, nextWeights: __, ownerWeights, ...numbers }: FleetList): ClusterList {
   return {
     ...numbers,

@@ -1,4 +1,4 @@
-/** The method that carries commands. It is the generated one with a faster encoder. */
+/** The gRPC method by which commands are forwarded to a cluster, in batches. It is the generated one with a faster encoder. */
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { ForwardingService, ForwardRequest, ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 

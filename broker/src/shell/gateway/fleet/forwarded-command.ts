@@ -1,4 +1,6 @@
-/** One command as it crosses to a cluster, from a proxy or from the cluster that its instance has left. */
+/**
+ * Encodes a command for forwarding to a cluster, and decodes its answer. The sender is a proxy, or a cluster whose instance has moved away.
+ */
 import { CLAIMS } from '../../../core/protocol/claim.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -86,7 +88,7 @@ function indexIn(texts: string[], text: string): number {
   return index < 0 ? texts.push(text) - 1 : index;
 }
 
-/** A rejection quotes the keys of the request. */
+/** A rejection quotes the keys of the translated request, so they are replaced with the keys that the client has sent. */
 function withClientKeys(refusal: Refusal, request: unknown, names: ReadonlySet<string>, keys: DefinitionKeys): Refusal {
   let { problem } = refusal;
   withKeys(request, names, (key) => {

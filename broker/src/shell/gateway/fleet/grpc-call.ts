@@ -30,7 +30,7 @@ export class GrpcCall implements ChannelStream<unknown> {
   /** Requests that wait for the connection. */
   #unsent: Buffer[] = [];
   #unsentBytes = 0;
-  /** The beginning of a response, and how many bytes make it or its prefix whole. */
+  /** The received start of the next response, and how many bytes are needed to complete it, or to complete its length prefix. */
   #chunks: Buffer[] = [];
   #chunkBytes = 0;
   #neededBytes = PREFIX_BYTES;

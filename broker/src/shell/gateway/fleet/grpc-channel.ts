@@ -30,7 +30,7 @@ class GrpcChannel implements Channel {
   readonly #timers: Timers;
   readonly #security: ChannelSecurity;
   readonly #calls = new Set<GrpcCall>();
-  /** Also those that take no new calls, and finish their open ones. */
+  /** All open sessions, including those that take no new calls and only finish their open ones. */
   readonly #sessions = new Set<ClientHttp2Session>();
   #current: Dialed | undefined;
   #cancelDial: Cancel | undefined;
@@ -69,7 +69,7 @@ class GrpcChannel implements Channel {
     this.#retire(this.#current?.session);
     const [calls, sessions] = [[...this.#calls], [...this.#sessions]];
     for (const call of calls) call.fail(status.UNAVAILABLE, reason);
-    // It resets its streams, which must not happen within a read: see `release` of the call.
+    // Destroying a session resets its streams. During a read of the connection, that makes Node write to freed memory, so it is deferred.
     for (const session of sessions) atEndOfRound(() => session.destroy());
   }
 

@@ -27,7 +27,7 @@ export interface ChannelSecurity {
   readonly credentials?: string | undefined;
 }
 
-/** A connection whose server has sent its settings. So a process that stands still gets no request. */
+/** A connection whose server has sent its HTTP/2 settings. Waiting for them ensures that a frozen process gets no request. */
 export interface Dialed {
   readonly address: string;
   readonly session: ClientHttp2Session;
@@ -56,7 +56,7 @@ function authorizationIn(file: string): string {
   return `Basic ${Buffer.from(line).toString('base64')}`;
 }
 
-/** Calls `done` once, and not before it has returned. */
+/** Tries the addresses in order, with overlapping attempts, and keeps the first connection. Calls `done` once, and never synchronously. */
 export function dial(
   addresses: readonly string[],
   security: ChannelSecurity,

@@ -1,4 +1,4 @@
-/** Asks another cluster about keys that may have moved, for proxies and for brokers. */
+/** Asks another cluster whether it has the process instance of a key, or where that has moved to. Proxies and brokers both use it. */
 
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -8,7 +8,10 @@ import { refuse } from '../service/requests/refusal.ts';
 import { LOOKUP_MS, type Locate, type Located } from '../service/routing/moved-keys.ts';
 import type { Channel } from './channel.ts';
 
-/** A lost cluster may return with an instance that has moved to it, so a caller must not hear that this has ended. */
+/**
+ * Stands in for a cluster that is declared lost. It may return with an instance that has moved to it, so its keys are reported as
+ * unavailable, and never as ended.
+ */
 export function locateAtLost(clusterId: number): Locate {
   const lost = refuse(status.UNAVAILABLE, `cluster ${clusterId} is declared lost`);
   return async (keys) => (clusterOfKey(keys[0] ?? -1n) === clusterId ? lost : { keys, place: 'UNKNOWN' });

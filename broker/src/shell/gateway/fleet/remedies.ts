@@ -12,7 +12,10 @@ export function isPausedProblem({ text, reason }: { readonly text: string; reado
   return (reason ?? reasonOfText(text)?.name) === 'PAUSED';
 }
 
-/** The commands that replace a cluster whose data is gone. Only the home changes the list, so it must be replaced first. */
+/**
+ * The commands that replace a cluster whose data is gone. If that is the home, which alone changes the list, a new home must be forced
+ * first.
+ */
 export function replacementOf(id: number, homeId: number | undefined): string {
   const first = id === homeId ? "force-home ID' with another cluster, then '" : '';
   return `'millrace clusters ${first}lost ${id}', 'remove ${id}' and 'add ADDRESS'`;

@@ -1,4 +1,7 @@
-/** Remembers which schedules the other clusters had when they last answered. Nobody can ask one that is down. */
+/**
+ * Warns operators of the schedules that no longer fire because their cluster is down or lost. That cluster cannot be asked, so this
+ * remembers which schedules each cluster of the fleet had when it last answered.
+ */
 import { entryOf, type FleetList } from '../../../core/protocol/fleet-list.ts';
 import { scheduleName } from '../../../core/protocol/values/schedule.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -11,7 +14,7 @@ export class AbsentSchedules {
   readonly #log: Logger;
   /** By cluster id. */
   readonly #known = new Map<number, Pick<Inspection, 'scheduleCount' | 'scheduleNames'>>();
-  /** The lost clusters that the log has named. */
+  /** The lost clusters for which the warning was logged. */
   readonly #logged = new Set<number>();
 
   constructor(log: Logger) {

@@ -1,4 +1,7 @@
-/** The service Fleet of a broker or gateway. Any cluster serves all changes: it asks the others, and sends the command to the home. */
+/**
+ * The gRPC service Fleet of a broker or gateway, with which operators found a fleet and change its list of clusters. Only one cluster, the
+ * *home*, may change the list. Any cluster serves the calls: it surveys the others, checks the change, and sends the command to the home.
+ */
 
 import type { AddClusterResponse, ClusterSpec, ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { furthestOf } from '../../../core/engine/fleet/schedule-copy.ts';
@@ -27,7 +30,7 @@ import { Survey } from './survey.ts';
 
 /** A change is tried again for so long while the list or its home changes. Milliseconds. */
 const RETRY_MS_MAX = 3_000;
-/** So long does a caller wait for clusters to become active. Milliseconds. */
+/** How long a caller waits for clusters to become active. Milliseconds. */
 const JOIN_MS_MAX = 10_000;
 /** Between two tries of a change, in milliseconds. */
 const RETRY_PAUSE_MS = 200;
@@ -96,7 +99,8 @@ export class BrokerFleet implements FleetService {
       const entry = entryOf(list, id);
       const refusal = entry && refuseRemoval(survey, entry, confirmEmpty);
       if (entry === undefined || refusal !== undefined) return refusal;
-      // The instances of a drained cluster may run on in others, so the home remembers its released moves.
+      // Instances of a drained cluster may run on elsewhere. The home inherits the record of the moves that this cluster gave up, to detect
+      // copies if their targets return.
       const [seen] = entry.state === 'draining' ? await this.#details(survey, [entry]) : [];
       return changeCommand('REMOVE', list, { id }, { releasedMoves: seen?.releasedMoves ?? [] });
     });
@@ -114,10 +118,10 @@ export class BrokerFleet implements FleetService {
     if (isProblem(seen)) return seen;
     const refusal = (await refuseCopy(this.#clusters, entry, Number(seen.report.timeline))) ?? refuseForce(survey, entry, seen);
     if (refusal !== undefined) return refusal;
-    // The former home has given out keys that nobody else has seen, as a cluster has before its restore.
+    // The former home may have issued definition keys that nobody else has seen, so the new one jumps ahead, as after a restore.
     const nowMs = this.#platform.clock.nowMs();
     const highest = Math.max(knownRevision, ...survey.members().map((member) => member.seen.fleet?.knownRevision ?? 0));
-    // The new home may have missed a copy of the due dates that another cluster has got.
+    // The home copies the due dates of its timer start events to the others. Another cluster may have a later copy than the new home.
     const others = list.clusters.filter((one) => one !== entry);
     const schedule = furthestOf(...(await this.#details(survey, others)).map(({ fleet }) => fleet?.schedule ?? []));
     const command = fleetCommand('FORCE', { list, succession, schedule, revision: jumpFrom(highest, { nowMs, newestMs: nowMs }) });
@@ -200,11 +204,11 @@ export class BrokerFleet implements FleetService {
     return name === 'NOT_HOME' || name === 'FLEET_CHANGED' ? { ...changed, code: status.ABORTED } : changed;
   }
 
-  /** Brings a list to the clusters that answer, so that it is in force when the caller hears of it. The others fetch it later. */
+  /** Brings a list to the clusters that answer, so that it is in force when the caller gets its answer. The others fetch it later. */
   async #spread(survey: Survey, changed: Fleet): Promise<Fleet> {
     const others = survey.fleet.list.clusters.filter((entry) => entry.id !== changed.list.homeId && !isProblem(survey.identified(entry)));
     const adopt = (cluster: MemberCluster): Promise<unknown> => cluster.submit(adoptCommand(changed));
-    // The channel to a removed cluster is closed.
+    // The shared channel to a removed cluster is closed, so that cluster gets a temporary one.
     const isListed = ({ id }: FleetEntry): boolean => id === this.#clusters.own.id || entryOf(changed.list, id) !== undefined;
     await Promise.all(others.map((entry) => (isListed(entry) ? adopt(this.#clusters.of(entry)) : this.#clusters.visit(entry, adopt))));
     return changed;
@@ -236,7 +240,7 @@ function afterwards(changed: Fleet | Refusal): ListAfterwards | Refusal {
   return isProblem(changed) ? changed : { list: listMessage(changed.list) };
 }
 
-/** What answers at the addresses of `known` is to be added as something else. */
+/** Refuses to add a cluster at the addresses of the listed cluster `known`, when it has other data or differs in being foreign. */
 function refuseOther(known: FleetEntry, { isForeign }: FleetEntry, { homeId }: FleetList): Refusal {
   const [kind, flag] = known.isForeign ? ['foreign', 'with'] : ['not foreign', 'without'];
   return refuse(

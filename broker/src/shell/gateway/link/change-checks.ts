@@ -1,4 +1,8 @@
-/** The conditions of a removal, a loss and a forced home that no single log can see. */
+/**
+ * Checks an operator's change of the fleet against the reports of all clusters: removing a cluster, declaring it lost, or forcing it to be
+ * the *home* (the cluster that changes the list and takes deployments). The engine cannot check these conditions, because it sees only one
+ * log. A *foreign* cluster speaks only Zeebe's protocol, and reports nothing.
+ */
 
 import type { ClusterRemainder } from '@millrace/proto/v1/fleet';
 import { entryOf, type FleetEntry, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
@@ -60,13 +64,16 @@ export function refuseRemoval(survey: Survey, entry: FleetEntry, isConfirmedEmpt
   );
 }
 
-/** A start without an acknowledgement would begin again elsewhere after the removal. Starts leave from partition 1. */
+/**
+ * Whether a cluster has reported the instance starts that it has handed to other clusters, which its partition 1 sends. An unacknowledged
+ * start would be made again elsewhere after its target is removed.
+ */
 function reportsStarts(survey: Survey, entry: FleetEntry): boolean {
   const seen = survey.member(entry);
   return !isProblem(seen) && !seen.report.silentPartitions.includes(1);
 }
 
-/** A loss frees the ids of a cluster. If its archive then brings their work back, that is done twice. */
+/** Declaring a cluster lost frees its business and request ids. If its archive later restores their work, that work is done twice. */
 export function refuseLoss(list: FleetList, id: number): Refusal | undefined {
   const entry = entryOf(list, id);
   if (entry?.hasArchive !== true || entry.state === 'lost') return undefined;
@@ -97,7 +104,7 @@ export function refuseForce(survey: Survey, entry: FleetEntry, seen: Inspection)
   );
 }
 
-/** A copy of a cluster that still runs must not take its place. `timeline`: that of the cluster that is to be accepted. */
+/** Refuses a restored copy of a cluster while the original still runs. `timeline`: that of the copy. Each restore begins a new timeline. */
 export async function refuseCopy(clusters: Clusters, entry: FleetEntry, timeline: number): Promise<Refusal | undefined> {
   if (timeline === entry.timeline) return undefined;
   const other = await clusters.visit(entry, (cluster) => cluster.inspect());

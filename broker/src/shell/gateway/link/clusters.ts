@@ -1,4 +1,4 @@
-/** Finds the way to each cluster of a list. */
+/** Gives a broker access to each cluster of its fleet: directly to its own, and through a gRPC channel to the others. */
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
@@ -44,7 +44,7 @@ export class Clusters {
     return cluster;
   }
 
-  /** Lends a connection to a cluster that may be in no list. */
+  /** Calls `use` with a temporary connection to a cluster, which need not be in the list. */
   async visit<Result>({ id, addresses }: Place, use: (cluster: RemoteCluster) => Promise<Result>): Promise<Result> {
     const channel = this.#openChannel(addresses);
     try {

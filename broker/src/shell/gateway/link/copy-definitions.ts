@@ -1,6 +1,7 @@
 /**
- * Brings the definitions of another cluster to those of the home. It compares the two, so the home keeps no queue for a cluster
- * that is down, and one that joins, returns or was restored needs no other way.
+ * Makes the deployed definitions of another cluster equal to those of the *home*, the cluster that takes the fleet's deployments. It
+ * compares the two, so the home keeps no queue for a cluster that is down, and the same code serves one that joins, returns or was
+ * restored. A *revision* counts the home's deployments and deletions.
  */
 
 import { definitionKeys, definitionsDigest, nextDeployment } from '../../../core/engine/bpmn/deployment/stored-deployments.ts';
@@ -18,9 +19,11 @@ import type { Refusal } from '../service/requests/refusal.ts';
 type Step = Partial<Value<'FLEET_COPY'>>;
 
 /**
- * Sends the missing deployments in their order, and then the deletions. `state` is that of the home's deployment partition.
- * `isBehind`: the cluster shall take no creates meanwhile, and gets the suspensions and limits of the home. Any other has them
- * from the proxy, perhaps newer ones. Resolves with the revision that the cluster has afterwards.
+ * Sends the missing deployments in their order, and then the deletions. `state` is that of the home's partition 1. Resolves with the
+ * revision that the cluster has afterwards.
+ *
+ * `isBehind`: the cluster may have missed changes, so it creates no instances meanwhile, and also gets the home's suspensions and job
+ * limits. Any other cluster has got those from the proxy, perhaps in a newer form.
  */
 export async function copyDefinitions(state: State, cluster: MemberCluster, isBehind: boolean): Promise<number | Refusal> {
   const seen = await cluster.inspect({ withKeys: true });
@@ -64,7 +67,7 @@ function* stepsTo(state: State, wanted: readonly number[], present: readonly num
   return undefined;
 }
 
-/** A cluster below the level cannot divide them. */
+/** A cluster below the feature level for limits that are divided among clusters gets them undivided. */
 function limitsFor({ jobLimits }: State, level: number): readonly LimitTerms[] {
   return jobLimits.all().map((limit) => ({ ...termsOf(limit), isDivided: limit.isDivided && level >= DIVIDED_LIMITS_LEVEL }));
 }

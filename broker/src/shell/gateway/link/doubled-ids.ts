@@ -1,6 +1,7 @@
 /**
- * Finds the business ids that run both here and in another cluster. That can be after this one has joined again, because its ids
- * were free while it was lost. The leader of partition 1 searches once for each other cluster, and then follows what it has found.
+ * Warns of business ids that have a running instance both here and in another cluster. That can happen when this cluster rejoins its fleet,
+ * because the others could reuse its ids while it was declared lost. The leader of partition 1 searches once for each other cluster, and
+ * then rechecks the ids that it has found until they are gone.
  */
 import { entryOf, type FleetEntry, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -8,11 +9,11 @@ import type { Logger } from '../../platform/logger.ts';
 import type { Inspection } from '../service/context/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 
-/** So many ids are named. */
+/** Most ids that a warning names. */
 const NAMED_MAX = 20;
 
 interface Search {
-  /** The place of the own cluster in the list for which the search is complete. */
+  /** When this cluster joined, and its state, at the last complete search. If either changes, the search is repeated. */
   completeFor?: string | undefined;
   found: readonly string[];
   isOpen: boolean;
@@ -45,7 +46,7 @@ export class DoubledIds {
       const search = this.#searches.get(other.id) ?? { found: [], isOpen: false };
       this.#searches.set(other.id, search);
       if (report === undefined || search.isOpen || (search.completeFor === place && search.found.length === 0)) continue;
-      // A cluster with an older list may still give out the ids of this one.
+      // A cluster with an older list may still accept the ids of this one, so its search does not count as complete yet.
       void this.#search(other, search, report.listVersion >= list.version ? place : undefined, search.completeFor !== place);
     }
   }

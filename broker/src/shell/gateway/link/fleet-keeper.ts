@@ -1,7 +1,8 @@
 /**
- * The work of the leader of partition 1 for its fleet. In every cluster it asks the others for newer lists, and notices when one
- * returns. In the home it also lets clusters join, sends them lists and definitions, and moves them on to their next state.
- * It keeps nothing that the next leader could not find out again.
+ * The background work of the leader of partition 1 for its fleet. In every cluster, it polls the others for newer lists of clusters, and
+ * notices when one returns. In the *home*, the cluster that changes the list and takes deployments, it also lets clusters join, sends them
+ * lists and definitions, and advances their states. A *revision* counts the home's deployments and deletions. The keeper stores nothing
+ * that the next leader could not find out again.
  */
 
 import { scheduleOf } from '../../../core/engine/fleet/schedule-copy.ts';
@@ -26,9 +27,9 @@ import { agreedZone, memberSettingsProblem, type SettingsProblem } from './share
 
 /** Pause between two looks at a cluster, in milliseconds. */
 const POLL_MS = 1_000;
-/** In a large fleet, a cluster looks at so many healthy others in that time, besides the home. So its work does not grow. */
+/** How many healthy clusters, besides the home, a cluster polls in each {@link POLL_MS}. So its work does not grow with the fleet. */
 const LOOKED_AT_MAX = 2;
-/** After a change, the home looks so many times with a shorter pause at a cluster that is still following it. */
+/** After a change, the home polls a cluster that has not caught up with it so many times with a shorter pause. */
 const QUICK_POLLS = 20;
 const QUICK_POLL_MS = 50;
 
@@ -44,18 +45,21 @@ export interface KeeperParts {
 
 /** The loop for one cluster. Each has its own, so a silent one delays no other. */
 interface Watch {
-  /** Undefined while it does not answer, or is not what the list means. */
+  /** Its last answer. Undefined while it does not answer, or while what answers is not the cluster that the list names. */
   seen?: Inspection | undefined;
   problem?: string | undefined;
-  /** Why it does not take this broker for the cluster. */
+  /** Why it does not accept this broker as a member of the own cluster, for example because it takes it for a clone. */
   refusal?: string | undefined;
-  /** Whether the own gateway was open at the last look. The cluster checks this broker there, and tells the result at the next look. */
+  /**
+   * Whether the own gateway was open at the last poll. The other cluster verifies this broker through it, and reports the result at the
+   * next poll.
+   */
   wasOpen?: boolean;
   /** The revision that it is known to have. */
   revision: number;
   /** Whether it has had the present revision, and has answered ever since. If not, it may have missed calls of the proxies. */
   isInStep: boolean;
-  /** The schedule that it has got from this leader, as JSON. */
+  /** The due dates of timer start events that this leader has last sent it, as JSON. */
   schedule?: string | undefined;
   quickPolls: number;
   isWoken: boolean;
@@ -65,7 +69,7 @@ interface Watch {
 export class FleetKeeper {
   readonly #parts: KeeperParts;
   readonly #watches = new Map<number, Watch>();
-  /** Callers wait for the other clusters, and those up to `#released` have been answered. */
+  /** Whether deployments wait for the other clusters before they are answered. Those up to the revision `#released` have been answered. */
   #isAwaited = false;
   #released = 0;
   /** The list that each lost cluster has got from this leader, or is being sent. */
@@ -109,7 +113,7 @@ export class FleetKeeper {
     return [...found, ...schedules, ...own.map((problem) => ({ clusterId: ownId, ...problem }))];
   }
 
-  /** Why another cluster does not take this broker for its cluster. Undefined if none has said so. */
+  /** Why another cluster does not accept this broker as a member of its cluster. Undefined if none has said so. */
   refusal(): string | undefined {
     return [...this.#watches.values()].find(({ refusal }) => refusal !== undefined)?.refusal;
   }
@@ -211,19 +215,21 @@ export class FleetKeeper {
     }
     if (wasOpen === true) this.#noteRefusal(entry, watch, seen, fleet);
     const problem = memberProblem(fleet.list, entryOf(fleet.list, entry.id) ?? entry, seen);
-    // A promoted standby may know only the former address of a home that was promoted, too.
+    // A promoted standby may know only the former address of a home that was also promoted, so the home sends it the list.
     if (problem !== undefined && this.#isHome && lacksList(entry, seen, fleet)) await clusters.of(entry).submit(adoptCommand(fleet));
     if (problem !== undefined) return { problem };
     Object.assign(watch, { seen, revision: Number(seen.report.revision) });
     if (entry.id === clusters.own.id) return undefined;
     this.#schedules.note(entry.id, seen);
-    // A new leader may lack commands that the one before it had taken.
+    // A new leader there may lack commands that its predecessor had accepted, so the own partitions resend theirs.
     if (before?.leaders !== seen.leaders) clusters.own.repeatRequests();
     const failure = this.#isHome ? await this.#bringUp(entry, watch, seen, fleet) : undefined;
     return failure && { problem: `${nameOf(entry)} cannot be brought up to date: ${failure.problem}` };
   }
 
-  /** A cluster that is being promoted, or whose new address is on its way, is refused for a moment without a fault. */
+  /**
+   * Records that a cluster refuses this broker. Refusals during a promotion, or while a new address spreads, are normal and are ignored.
+   */
   #noteRefusal(entry: FleetEntry, watch: Watch, { senderProblem = '', fleet: known }: Inspection, { list }: Fleet): void {
     const { clusters, log } = this.#parts;
     const [own, listed] = [list, known?.list].map((one) => one && entryOf(one, clusters.own.id)?.addresses.join());
@@ -264,7 +270,10 @@ export class FleetKeeper {
     return known === undefined ? undefined : await this.#copySchedule(entry, watch);
   }
 
-  /** A cluster keeps only the timers of versions that it has, so it needs the present revision. */
+  /**
+   * Sends the due dates of the home's timer start events, from which a forced successor would continue. A cluster keeps only the timers of
+   * process versions that it has, so it must have the present revision first.
+   */
   async #copySchedule(entry: FleetEntry, watch: Watch): Promise<Problem | undefined> {
     const [state, fleet] = [this.#parts.state(), this.#fleet];
     if (state === undefined || !this.#isHome || watch.revision !== fleet?.revision) return undefined;
@@ -287,7 +296,9 @@ export class FleetKeeper {
     await this.#compareSettings();
   }
 
-  /** A lost cluster that runs again is asked by proxies, and it may know only a former address of the home. */
+  /**
+   * Sends the list to a cluster that is declared lost. If it runs again, proxies ask it, and it may know only a former address of the home.
+   */
   async #tellLost(entry: FleetEntry, fleet: Fleet): Promise<void> {
     const told = this.#toldLost.get(entry.id);
     if (entry.state !== 'lost' || entry.isForeign || told === 'sending' || !isNewerList(fleet.list, told)) return;
@@ -309,7 +320,7 @@ export class FleetKeeper {
     this.#settingsProblem = problem;
   }
 
-  /** The clusters that answer, and are what the list means. */
+  /** The last answers of the clusters that answer and are the ones that the list names. */
   get #seen(): ReadonlyMap<number, Inspection> {
     return new Map([...this.#watches].flatMap(([id, watch]) => (watch.seen === undefined ? [] : [[id, watch.seen] as const])));
   }
@@ -322,7 +333,7 @@ export class FleetKeeper {
     if (isProblem(home)) return home;
     const problem = joinProblem(entry, seen, home);
     if (problem !== undefined) return { problem };
-    // An earlier cluster may have had this id, and workers and databases still hold its keys. A founder has no predecessor.
+    // A removed cluster may have had this id, and workers and databases still hold its keys. So the keys jump ahead, except in a founder.
     const nowMs = platform.clock.nowMs();
     const keyFloor = entry.joinedAt > 1 ? jumpFrom(fleet.knownRevision, { nowMs, newestMs: nowMs }) : 0;
     return await cluster.submit(joinCommand(fleet, seen, platform.random, keyFloor));

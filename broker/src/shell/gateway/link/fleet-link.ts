@@ -1,4 +1,10 @@
-/** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
+/**
+ * Wires up all that a broker or gateway does for its fleet: keeping the list of clusters, carrying commands to other clusters, and the
+ * service Fleet. While its cluster is in no fleet, nothing runs.
+ *
+ * Each restore or promotion of a standby begins a new *timeline* of a cluster. The list names the timeline that counts, and brokers of any
+ * other one must not speak for the cluster.
+ */
 
 import type { FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
@@ -38,7 +44,7 @@ export interface FleetLinkParts {
   /** The name under which others reach this member. */
   readonly advertiseHost: string;
   readonly options: SharedOptions;
-  /** See `ClusterArchive.barrier`. Undefined without an archive. */
+  /** Resolves when the archive (the continuous backup) has all that the partitions have processed so far. Undefined without an archive. */
   readonly barrier: (() => Promise<Problem | undefined>) | undefined;
 }
 
@@ -55,7 +61,7 @@ export class FleetLink {
   readonly #sender: LinkSender;
   readonly #keeper: FleetKeeper;
   readonly #hold: StartHold;
-  /** Who was linked with whom at the last change. */
+  /** The clusters and their timelines at the last change, as a string. When it changes, the partitions resend their commands. */
   #links = '';
   #processId: string | undefined;
 
@@ -140,7 +146,7 @@ export class FleetLink {
     this.#clusters.close();
   }
 
-  /** A member without replicas sends no partition's work. */
+  /** How this process identifies itself to other clusters. Undefined for a member without replicas, which sends no partition's commands. */
   #asSender(random: Platform['random']): LinkSenderId | undefined {
     const { nodeId, replicas } = this.#member;
     if (nodeId === undefined || replicas.byId.size === 0) return undefined;
@@ -148,7 +154,7 @@ export class FleetLink {
     return { clusterId: this.own.id, nodeId, processId: this.#processId };
   }
 
-  /** A partition that was restored must not speak for the timeline that the others know. */
+  /** A restored partition sends nothing until the list names its new timeline. */
   #send(fromId: number, toNumber: number, command: AnyCommand): void {
     if (this.#member.replicas.byId.get(fromId)?.state().fleet.isRestored !== false) return;
     if (this.#output === undefined) this.#sender.send(toNumber, command);
@@ -158,7 +164,7 @@ export class FleetLink {
   #changed(isAwaited: boolean): void {
     if (this.#isSuperseded) this.onSuperseded();
     this.#keeper.wake(isAwaited);
-    // A follower hears of the others now, so that it need not wait when it becomes the leader.
+    // Starts the wait for the other clusters in a follower, too, so that it is over by the time that the follower leads.
     for (const replica of this.#member.replicas.byId.values())
       if (replica.state().fleet.list !== undefined && !replica.state().timeline.isPaused) this.#hold.isHolding(replica.state().fleet);
     const list = this.#newest()?.list;
@@ -187,7 +193,7 @@ export class FleetLink {
   }
 }
 
-/** A gateway may listen on all interfaces, so only its port counts. */
+/** The addresses of the cluster's gateways. A gateway may listen on all interfaces, so its port is combined with the advertised host. */
 function gatewaysOf(member: Member, advertiseHost: string): readonly string[] {
   if (member.addresses.gateway === '') return [];
   const brokers = [{ host: advertiseHost, gatewayAddress: member.addresses.gateway }, ...member.otherBrokers()];

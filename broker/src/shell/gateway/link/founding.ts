@@ -1,6 +1,7 @@
 /**
- * Makes a fleet of some clusters. The first list that the cluster with the lowest id stores is the one that counts, so any number
- * of callers can found at once. The others join through the home, like clusters that are added later.
+ * Founds a fleet. The first list of clusters that the cluster with the lowest id stores is the one that counts, so any number of callers
+ * can try at once. The cluster with the most definitions becomes the *home*, which takes deployments and changes the list. The others then
+ * join through the home, like clusters that are added later. A *foreign* cluster speaks only Zeebe's protocol.
  */
 import type { ClusterSpec } from '@millrace/proto/v1/fleet';
 import { CLUSTERS_MAX, entryOf, isNewerList } from '../../../core/protocol/fleet-list.ts';
@@ -78,7 +79,9 @@ function merged(candidates: readonly Candidate[]): readonly Candidate[] | Refusa
   return [...byId.values()].sort((left, right) => left.entry.id - right.entry.id);
 }
 
-/** A removed cluster still leads a proxy with old flags to its fleet. */
+/**
+ * The fleet that the clusters are in already. The list of a removed cluster counts, too, so a proxy with old flags still finds the fleet.
+ */
 function existingFleet(members: readonly Member[]): Fleet | Refusal | undefined {
   const present = members.filter(({ seen }) => fleetIdOf(seen) !== undefined);
   let newest: Fleet | undefined;
@@ -100,7 +103,8 @@ async function storeFirstList(clusters: Clusters, candidates: readonly Candidate
       status.FAILED_PRECONDITION,
       'all clusters are foreign, and a fleet needs one of this release: start one, and name it too',
     );
-  // Unlike a failed precondition, this does not stop a proxy. It founds the fleet when the cluster has been restarted.
+  // ABORTED, unlike FAILED_PRECONDITION, does not stop a proxy. It tries again, and succeeds once the cluster is restarted with equal
+  // flags.
   const unlike = members.map(({ seen }) => settingsProblem(seen, home.seen)).find((text) => text !== undefined);
   if (unlike !== undefined) return refuse(status.ABORTED, unlike);
   const problem = members.map(({ entry, seen }) => joinProblem(entry, seen, home.seen)).find((text) => text !== undefined);
@@ -116,7 +120,7 @@ async function storeFirstList(clusters: Clusters, candidates: readonly Candidate
   );
 }
 
-/** Also finishes the work of a caller that has stopped after the first step. */
+/** Makes the home join, unless it has. This also finishes the work of a caller that stopped after it had stored the first list. */
 async function joinHome(clusters: Clusters, known: Fleet, random: Random): Promise<Fleet | Refusal> {
   const home = entryOf(known.list, known.list.homeId);
   if (home?.identity !== '') return known;

@@ -1,4 +1,11 @@
-/** What the home changes in the list by itself, from what the clusters report. */
+/**
+ * Decides the changes that the *home*, the cluster that keeps a fleet's list of clusters, makes by itself from what the clusters report: it
+ * records their identities and sizes, activates those that have joined, hands its role over when it drains, and settles routing changes.
+ *
+ * Each id or correlation key has an owner cluster. When owners change, a new *era* begins, and former owners are still asked about a key
+ * until the list has the hashes of those that they hold. The *places* of a correlation key are the clusters in which its messages and
+ * subscriptions meet.
+ */
 import { type FleetEntry, type FleetList, isLinked, isNewerList, pairingIn } from '../../../core/protocol/fleet-list.ts';
 import { isReweighing, placedEntries } from '../../../core/protocol/message-places.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -6,7 +13,7 @@ import { ARCHIVE_MARK_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Fleet, Inspection } from '../service/context/cluster-link.ts';
 import { changeCommand, fleetCommand } from './member-cluster.ts';
 
-/** Returns the next change; undefined if none is due. `seen` has the clusters that answer and are what the list means. */
+/** Returns the next change; undefined if none is due. `seen` has the clusters that answer and are the ones that the list names. */
 export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, Inspection>): AnyCommand | undefined {
   const answering = list.clusters.flatMap((entry) => {
     const inspection = entry.state === 'lost' ? undefined : seen.get(entry.id);
@@ -14,7 +21,7 @@ export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, 
   });
   for (const { entry, report, fleet } of answering) {
     const { identity, partitionCount, routedPartitionCount: routedCount } = report;
-    // Both counts only grow, and a gateway may hear late of it.
+    // Both counts only grow, and a gateway may report old ones, so only higher counts are taken.
     if (entry.identity === '' || partitionCount > entry.partitionCount || routedCount > entry.routedCount)
       return changeCommand('UPDATE', list, { id: entry.id, identity, timeline: Number(report.timeline), partitionCount, routedCount });
     if (fleet?.endedPairings.some((pairing, otherId) => pairing > 0 && pairing === pairingIn(list, entry.id, otherId)))
@@ -45,7 +52,10 @@ function readsArchiveMarks({ clusters }: FleetList, seen: ReadonlyMap<number, In
   );
 }
 
-/** `current`: the clusters that answer. They all have this list. */
+/**
+ * Returns the next change of the places, or of the weights that decide owners. `current`: the clusters that answer. They all have this
+ * list.
+ */
 function nextPlacing(list: FleetList, current: ReadonlyMap<number, Inspection>): AnyCommand | undefined {
   if (list.hasPlaces) {
     const changed = current.has(list.homeId) ? placedEntries(list, current) : [];
@@ -57,7 +67,10 @@ function nextPlacing(list: FleetList, current: ReadonlyMap<number, Inspection>):
   return isAble ? placeCommand(list, true) : undefined;
 }
 
-/** After the change, every cluster is a former owner. One that is down would stop calls whose ids it does not even hold. */
+/**
+ * New weights make every cluster a former owner, which is asked about all ids. So all must answer: one that is down would block those
+ * calls.
+ */
 function mayReweigh(list: FleetList, current: ReadonlyMap<number, Inspection>): boolean {
   return list.clusters.filter(isLinked).every(({ id }) => {
     const seen = current.get(id);
@@ -69,7 +82,10 @@ function placeCommand(list: FleetList, hasPlaces: boolean, clusters: readonly Fl
   return fleetCommand('PLACE', { list: { ...list, hasPlaces, clusters }, listVersion: list.version });
 }
 
-/** Hashes are replaced only when half of them are gone, because each change of the list is written in all partitions. */
+/**
+ * Whether the hashes of the ids that a former owner holds are worth storing. Known hashes are replaced only when half of them are gone,
+ * because each change of the list is written in all partitions.
+ */
 function isNarrower(found: readonly number[], { formerSets, heldHashes }: FleetEntry): boolean {
   return formerSets.length > 0 || (heldHashes.length > 0 && found.length <= heldHashes.length / 2);
 }

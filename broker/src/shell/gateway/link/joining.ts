@@ -1,4 +1,7 @@
-/** Looks at the clusters that an operator names, and makes their entries for the list. */
+/**
+ * Validates and inspects the clusters that an operator wants to add to a fleet, and makes their entries for its list of clusters. A
+ * *foreign* cluster speaks only Zeebe's protocol, so only its topology is known.
+ */
 import { GatewayService } from '@millrace/proto/gateway';
 import { type ClusterSpec, FleetService } from '@millrace/proto/v1/fleet';
 import { CLUSTERS_MAX, type FleetEntry } from '../../../core/protocol/fleet-list.ts';
@@ -112,7 +115,10 @@ async function foreignCandidate({ channel }: RemoteCluster, given: FleetEntry, {
   return { entry: { ...given, id, isForeign: true, state: 'active' }, seen: undefined };
 }
 
-/** Only the first address that answers is used, so a wrong one would show at the next outage. Those that do not answer pass. */
+/**
+ * Refuses addresses that lead to different clusters. Only the first address that answers is used later, so a wrong one would go unnoticed
+ * until an outage. Addresses that do not answer now are accepted.
+ */
 async function refuseMixture(clusters: Clusters, addresses: readonly string[]): Promise<Refusal | undefined> {
   if (addresses.length < 2) return undefined;
   const answers = await Promise.all(addresses.map((address) => inspectAt(clusters, address)));

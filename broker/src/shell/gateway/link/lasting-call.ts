@@ -1,13 +1,13 @@
 /**
- * One call of `CarryCommands` for many batches, one at a time. The more clusters share a load, the smaller its batches are, and a
- * call of its own costs several times as much as a batch on an open one.
+ * A long-lived streaming call of `CarryCommands`, which carries many batches of commands to another cluster, one at a time. The more
+ * clusters share a load, the smaller the batches are, and a new call costs several times as much as a batch on an open one.
  */
 import { status } from '../../../core/protocol/status.ts';
 import { type CarryCommandsRequest, LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import type { CallFailure, Channel, ChannelStream } from '../fleet/channel.ts';
 
-/** It takes batches for so long, so that it hardly delays a gateway that stops. Milliseconds. */
+/** How long a call takes new batches. It is short, so that an open call hardly delays a gateway that stops. Milliseconds. */
 export const LASTING_MS = 1_000;
 
 const ENDED: CallFailure = { code: status.UNAVAILABLE, problem: 'the call ended without a response', isUnwritten: false, isAnswer: true };
@@ -19,7 +19,7 @@ export class LastingCall {
   readonly #cancelEnd: Cancel;
   #answered: ((failure: CallFailure | undefined) => void) | undefined;
 
-  /** `timeoutMs`: of its last batch. */
+  /** `timeoutMs`: how long the last batch may take after the call has stopped taking new ones. */
   constructor(channel: Channel, timers: Timers, timeoutMs: number) {
     const ended = (failure: CallFailure | undefined): void => {
       this.isOpen = false;

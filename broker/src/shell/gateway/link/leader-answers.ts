@@ -1,4 +1,7 @@
-/** What a broker answers about the partitions that it leads: their reports, and whether they take commands of another cluster. */
+/**
+ * A broker's answers, for the partitions that it leads, to the gateways of its own cluster: it reports their state for the fleet, and
+ * accepts or refuses the commands that another cluster has sent them.
+ */
 
 import { isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -65,7 +68,7 @@ function receive(replica: LocalReplica | undefined, address: LinkAddress, bytes:
     return refuse(status.RESOURCE_EXHAUSTED, `partition ${address.partitionId} is far behind with its commands`);
   const commands = decodeCommands(bytes);
   if (isProblem(commands)) return commands;
-  // A cluster that may lack subscriptions invites no message, so that goes to another place.
+  // While this cluster may lack subscriptions, it ignores offers (ASK) of messages, so their senders turn to another cluster.
   for (const command of commands)
     if (command.valueType !== 'FLEET_DELIVERY' || command.intent !== 'ASK' || !hold.isHolding(replica.state().fleet))
       replica.receive(command);

@@ -1,4 +1,7 @@
-/** The bytes of the link. They have the binary form of the log, so clusters with different builds read what their levels allow. */
+/**
+ * Encodes the commands and reports that the brokers of different clusters exchange. Commands have the binary form of the log, so clusters
+ * with different builds can read whatever their feature levels allow.
+ */
 
 import { ClusterReport } from '@millrace/proto/v1/fleet';
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
@@ -17,7 +20,9 @@ export const PIECES_BYTES_MAX = 12 * 1024 * 1024;
 
 const scratch = new ByteWriter();
 
-/** Several results can be joined. A command loses its cause, which names a partition of its own cluster. */
+/**
+ * The result has a length prefix, so several can be concatenated. A command loses its cause, which names a partition of its own cluster.
+ */
 export function encodeCommand(command: AnyCommand): Uint8Array {
   const record = encodeRecord(commandRecord(command, 0));
   scratch.reset();

@@ -28,7 +28,7 @@ export interface LinkSenderParts {
   readonly log: Logger;
   /** What the partitions of this broker know of the fleet. */
   fleet(): Fleet | undefined;
-  /** See `RemoteCluster.carry`. */
+  /** Sends a batch of encoded commands. Resolves with undefined if it was accepted. `mayLast`: a long-lived call may be used. */
   carry(entry: FleetEntry, address: LinkAddress, commands: Uint8Array, mayLast: boolean): Promise<Refusal | undefined>;
   /** A partition answers again after commands for it were dropped. */
   returned(): void;
@@ -44,7 +44,7 @@ interface Lane {
 
 export class LinkSender {
   readonly #parts: LinkSenderParts;
-  /** Those that have work, by the number of their partition. */
+  /** The queues that have work, by the fleet-wide number of their target partition. */
   readonly #lanes = new Map<number, Lane>();
   readonly #counts = new Map<number, Lane['counts']>();
   #isClosed = false;
@@ -53,7 +53,7 @@ export class LinkSender {
     this.#parts = parts;
   }
 
-  /** `number`: that of the partition in its keys. */
+  /** Queues a command. `number`: the fleet-wide number of the target partition, which includes its cluster id, as in keys. */
   send(number: number, command: AnyCommand): void {
     const lane = this.#lanes.get(number) ?? this.#open(number);
     const bytes = encodeCommand(command);
@@ -85,7 +85,9 @@ export class LinkSender {
     return lane;
   }
 
-  /** After a loss it goes on with empty calls, to notice the return of the partition. */
+  /**
+   * Sends the queue. After commands were dropped it goes on with empty calls, to notice when the partition is back and have them resent.
+   */
   async #run(number: number, lane: Lane): Promise<void> {
     const { log, returned, platform } = this.#parts;
     const backoff = new Backoff(PAUSES, platform.random);

@@ -1,4 +1,7 @@
-/** Decides whether a cluster is the one that the list means, and whether it may join. Each problem names its remedy. */
+/**
+ * Checks what answers at a cluster's addresses: whether it is the cluster that the fleet's list names, and whether it may join. Each
+ * problem names its remedy. The *home* is the cluster that takes the fleet's deployments, and each restore begins a new *timeline*.
+ */
 
 import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol/fleet-list.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
@@ -51,13 +54,13 @@ export function otherFleetProblem(place: Place): string {
 }
 
 /**
- * Why a cluster cannot join. Definitions have the same keys in all clusters, so it may only have such as the home has, too. Both
- * inspections must have the definitions.
+ * Why a cluster cannot join. Definitions have the same keys in all clusters, so it may only have definitions that the home has under the
+ * same keys. Both inspections must have the definitions.
  */
 export function joinProblem(place: Place, seen: Inspection, home: Inspection): string | undefined {
   const unlike = oldLevelProblem(place, seen) ?? settingsProblem(seen, home);
   if (unlike !== undefined) return unlike;
-  // What a former member has is from this fleet. The home deletes what is left over.
+  // A former member's definitions came from this fleet, and the home deletes those that are left over.
   if (seen.fleet !== undefined && seen.fleet.list.fleetId === home.fleet?.list.fleetId) return undefined;
   if (fleetIdOf(seen) !== undefined) return otherFleetProblem(place);
   const known = new Set(home.definitions.map(({ key, name, checksum }) => `${key} ${checksum} ${name}`));

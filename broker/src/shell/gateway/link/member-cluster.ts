@@ -1,4 +1,7 @@
-/** What the brokers of a cluster tell each other about their fleet, and the commands that change its list. */
+/**
+ * The reports that the brokers of a cluster give each other about their fleet, and builders of the commands that change the list of
+ * clusters. Only the *home* cluster makes such changes. The others adopt its list.
+ */
 
 import type { ClusterUtilization } from '@millrace/proto/v1/fleet';
 import type { PartitionReport, ReportDetails } from '../../../core/engine/fleet/report.ts';
@@ -17,16 +20,16 @@ export interface LeaderReport extends PartitionReport {
   readonly instancesPerSecond: number;
   /** That of its broker. */
   readonly utilization: ClusterUtilization;
-  /** Of the deployment partition: see `ClusterReport` in `fleet.proto`. */
+  /** Only from partition 1: what keeps this cluster from working with others. */
   readonly problems: readonly { readonly clusterId: number; readonly text: string; readonly reason?: string }[];
-  /** Those of its broker. One of an earlier release reports none. */
+  /** The flags of its broker that must be equal across the fleet. A broker of an earlier release reports none. */
   readonly settings?: Settings;
-  /** See `StartHold`. */
+  /** The cluster was restored or promoted, and still waits for the message subscriptions of the other clusters. */
   readonly lacksSubscriptions?: boolean;
   readonly hasArchive?: boolean;
 }
 
-/** A problem would lose its status between brokers. */
+/** The answer to commands of another cluster. A refusal is sent as data, because a `Problem` loses its status code between brokers. */
 export interface Carried {
   readonly refusal?: { readonly code: Status; readonly text: string };
 }
@@ -56,7 +59,7 @@ export function changeCommand(
   return fleetCommand(intent, { list: named, listVersion: list.version, cluster: clusterEntry.complete(cluster), ...more });
 }
 
-/** `timeline`: that of a promoted standby whose address is not in the list yet. */
+/** Returns the command that makes a cluster take a newer list. `timeline`: that of a promoted standby whose address is not listed yet. */
 export function adoptCommand({ list, succession, knownRevision }: Fleet, timeline = 0): AnyCommand {
   return fleetCommand('ADOPT', { list, succession, knownRevision, timeline });
 }

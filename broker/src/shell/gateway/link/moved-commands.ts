@@ -1,4 +1,7 @@
-/** Lets a gateway reach the instances that have moved to other clusters, so that clients without a proxy keep their keys, too. */
+/**
+ * Forwards a client's command to the cluster of the fleet that its process instance has moved to. So keys stay valid after a move, even for
+ * clients that use no proxy.
+ */
 
 import { entryOf, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';

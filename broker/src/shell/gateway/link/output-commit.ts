@@ -1,8 +1,11 @@
 /**
- * Holds commands for other clusters back until the archive has the steps that sent them. A standby that lacked a step of a move
- * would run an instance that has left, or not know one that has come; `test/simulation/promotions/model.ts` shows both. One that
- * lacked the receipt of a message or a signal would never get it, because its sender keeps it only until the acknowledgement. One
- * that lacked a start which has left would fire its timer or take its signal again.
+ * Holds back commands for other clusters until the archive (the continuous backup) has the engine steps that sent them. This is the output
+ * commit rule: no other cluster may act on what a promoted standby would not know. A *barrier* waits until the archive has all that was
+ * processed so far. Three kinds of commands are held:
+ *
+ * - Steps of a move. Without them, a standby would run an instance that has left, or not know one that has come.
+ * - Acknowledgements of messages and signals. The sender then forgets them, so a standby that lacked one would never get it.
+ * - Instance starts that are handed to another cluster. A standby that lacked one would fire its timer or take its signal again.
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -36,7 +39,7 @@ export class OutputCommit {
   #cancelPause: Cancel | undefined;
   #lastOutage: Outage | undefined;
 
-  /** `barrier`: see `ClusterArchive.barrier`. */
+  /** `barrier` resolves when the archive has all that was processed before its call, or with the reason why it does not. */
   constructor(barrier: () => Promise<Problem | undefined>, platform: Pick<Platform, 'clock' | 'timers'>, log: Logger) {
     this.#barrier = barrier;
     this.#platform = platform;
@@ -54,7 +57,10 @@ export class OutputCommit {
     this.#start();
   }
 
-  /** Resolves when the archive has that the cluster has joined, or the time is over. A standby that lacked it would never look for its fleet. */
+  /**
+   * Resolves when the archive records that the cluster has joined its fleet, or the time is over. Otherwise a standby would not know the
+   * fleet.
+   */
   async archiveJoin(): Promise<void> {
     const { timers } = this.#platform;
     let failure: Problem | undefined = { problem: 'it has not answered in time' };
@@ -76,7 +82,7 @@ export class OutputCommit {
     this.#cancelPause?.();
   }
 
-  /** Without recent barriers, nothing is known of the archive. */
+  /** The current outage of the archive. An old failure does not count, because no barrier has tested the archive since. */
   get #outage(): Outage | undefined {
     const outage = this.#lastOutage;
     return outage !== undefined && this.#platform.clock.monotonicMs() - outage.lastMs < OUTAGE_MS_MAX ? outage : undefined;
@@ -120,7 +126,7 @@ function isLong(outage: Outage | undefined): boolean {
   return outage !== undefined && outage.lastMs - outage.firstMs >= OUTAGE_MS_MAX;
 }
 
-/** A subscription with a former key is readdressed. */
+/** Whether a command belongs to the move of an instance. That includes the command that points a subscription to the instance's new key. */
 function isOfMove(command: AnyCommand): boolean {
   return command.valueType === 'INSTANCE_MOVE' || (command.valueType === 'MESSAGE_SUBSCRIPTION' && command.value.formerKey >= 0n);
 }
@@ -129,7 +135,7 @@ function isStart({ valueType, intent, value }: AnyCommand): boolean {
   return valueType === 'FLEET_DELIVERY' && intent === 'RECEIVE' && value.kind === 'START';
 }
 
-/** The request to close a subscription also answers the offer of the message that it names. */
+/** The command that deletes a subscription counts if it names a message, because it then also answers the offer of that message. */
 function isAcknowledgement({ valueType, intent, value }: AnyCommand): boolean {
   if (valueType === 'FLEET_DELIVERY') return intent === 'ACKNOWLEDGE';
   return valueType === 'MESSAGE_SUBSCRIPTION' && (intent === 'CORRELATE' || (intent === 'DELETE' && value.messageKey >= 0));

@@ -1,4 +1,7 @@
-/** The cluster of this broker or gateway, as its fleet sees it. It asks the leaders of the partitions, wherever they are. */
+/**
+ * The cluster of this broker or gateway, as its fleet sees it. It merges the reports of all partition leaders into one, submits changes of
+ * the fleet's list to partition 1, and passes commands of other clusters to their leaders.
+ */
 
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import { withinLimits } from '../../../core/engine/fleet/business-ids.ts';
@@ -140,7 +143,9 @@ export class OwnCluster implements MemberCluster {
       void requests.ask(leader, 'linkReturned', {}, ANSWER_MS);
   }
 
-  /** A new cluster begins at the level that all its members support. Old data is raised before any command is processed. */
+  /**
+   * The feature level. A new cluster begins at the level that all its members support. Old data is raised before any command is processed.
+   */
   #levelOf({ level, isUsed }: LeaderReport): number {
     const { featureLevel } = this.#member.replicas;
     return isUsed ? Math.max(level, featureLevel.build.levels.min) : featureLevel.common;
@@ -200,7 +205,10 @@ export class OwnCluster implements MemberCluster {
   }
 }
 
-/** The strays are known only if all partitions have finished their search. */
+/**
+ * Merges the *strays*: correlation keys for which the cluster still holds messages or locks, although they now belong to other clusters.
+ * They are known only when all partitions have finished their search.
+ */
 function findingsOf(reports: readonly LeaderReport[], partitionCount: number): PlaceFindings {
   const copyingClusters = [...new Set(reports.flatMap((report) => report.copyingClusters ?? []))];
   const hashes = new Set(reports.flatMap(({ strayHashes = [] }) => strayHashes));
@@ -210,7 +218,10 @@ function findingsOf(reports: readonly LeaderReport[], partitionCount: number): P
   return { strays: 'listed', strayHashes: [...hashes].sort((left, right) => left - right), copyingClusters };
 }
 
-/** The hashes count only if all partitions have finished the search of one era. */
+/**
+ * Merges the hashes of the ids that this cluster holds although another one owns them now. They count only if all partitions have searched
+ * in the same *era*, that is, with the same assignment of owners.
+ */
 function heldOf(reports: readonly LeaderReport[], partitionCount: number): Pick<Inspection, 'searchedEra' | 'heldHashes'> {
   const searchedEra = reports[0]?.searchedEra ?? 0;
   const isWhole = reports.length === partitionCount && reports.every((report) => report.searchedEra === searchedEra);

@@ -1,4 +1,8 @@
-/** How a promoted standby takes the place of its cluster in the list. The leader of its partition 1 repeats this until it has. */
+/**
+ * How a promoted standby replaces its former site in the fleet's list of clusters. Normally it asks the *home*, the cluster that changes
+ * the list, to enter its addresses. If it was the home itself and may have lost data, it forces a new home. The leader of its partition 1
+ * repeats these steps until the list names the standby.
+ */
 import type { State } from '../../../core/engine/state/state.ts';
 import { entryOf, isLinked, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
@@ -9,7 +13,7 @@ import { adoptCommand, fleetCommand } from './member-cluster.ts';
 import { refuseReturn } from './returning-copies.ts';
 import { Survey } from './survey.ts';
 
-/** Whether the cluster of this deployment partition is a promoted standby that the list does not name yet. */
+/** Whether the cluster of this state of partition 1 is a promoted standby that the list does not name yet. */
 export function mustRejoin({ fleet, timeline }: State): boolean {
   return fleet.isRestored && !fleet.isSuperseded && timeline.lastRestore?.completeSince !== undefined;
 }
@@ -30,8 +34,8 @@ export async function rejoin(clusters: Clusters, state: State, addresses: readon
   if (survey.fleet !== known || entry === undefined || home === undefined) return adopt(survey.fleet);
   const place = { list, cluster: { ...entry, identity: known.identity, timeline, addresses }, timeline: completeSince };
   if (home === entry && completeSince > entry.timeline) {
-    // The former home may have decided more than its standby knows, so the cluster with the newest deployments is forced.
-    // A cluster without an identity may have joined meanwhile.
+    // The former home may have decided more than its standby knows, so the cluster with the newest deployments is forced to be the home.
+    // Clusters that the list has without an identity are asked, too, because they may have joined meanwhile.
     const others = list.clusters.filter((one) => one !== entry && !one.isForeign && one.state !== 'lost');
     if (others.length > 0 && others.every((one) => isProblem(survey.identified(one))))
       return { problem: `it was the home, and no other cluster answers. If they are lost, run 'millrace clusters force-home ${own.id}'` };
@@ -45,7 +49,8 @@ export async function rejoin(clusters: Clusters, state: State, addresses: readon
   }
   const seen = home === entry ? undefined : survey.member(home);
   if (isProblem(seen)) return { problem: `it needs the home, but ${seen.problem}` };
-  // The former site may have handed over just before its end. The next home asks for that list only at the former address.
+  // The former site may have handed the home's role over just before its end. The next home asks for that list only at the former address,
+  // so it is sent there.
   const told = seen && isNewerList(list, seen.fleet?.list) ? await clusters.of(home).submit(adoptCommand(known, timeline)) : undefined;
   if (isProblem(told)) return told;
   const copies = entry.state === 'lost' ? await refuseReturn(clusters, survey, place.cluster) : undefined;

@@ -1,4 +1,4 @@
-/** Another cluster, through its service Link. */
+/** A client for another cluster of the fleet. It uses the gRPC service Link, by which brokers inspect each other and exchange commands. */
 
 import type { ReportDetails } from '../../../core/engine/fleet/report.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -13,14 +13,14 @@ import { LastingCall } from './lasting-call.ts';
 import { decodeFleet, encodeCommand, inspectionOf } from './link-codec.ts';
 import { asksForMuch } from './member-cluster.ts';
 
-/** Well below the limit of a gRPC message, in bytes. */
+/** Requests are cut into pieces of this size, well below the limit of a gRPC message. In bytes. */
 const PIECE_BYTES = 1024 * 1024;
 /** Time-outs in milliseconds: of a report, and of a call with up to one piece. Each further piece gets the same again. */
 const INSPECT_MS = 1_000;
 const CALL_MS = 5_000;
-/** The sender's call waits for this one, which needs a new connection. Milliseconds. */
+/** Time-out of the check of a sender's identity. The sender's own call waits for it, and it needs a new connection. Milliseconds. */
 const IDENTIFY_MS = 2_000;
-/** A batch that comes so soon after the last one for its partition opens a lasting call. Milliseconds. */
+/** A batch that comes so soon after the last one for its partition opens a long-lived call, which later batches reuse. Milliseconds. */
 const BUSY_MS = 100;
 
 export class RemoteCluster implements MemberCluster {
@@ -28,11 +28,11 @@ export class RemoteCluster implements MemberCluster {
   readonly #id: number;
   readonly #sender: () => LinkSenderId | undefined;
   readonly #platform: Pick<Platform, 'clock' | 'timers'>;
-  /** By partition id: when the last batch was taken, and the last lasting call. */
+  /** By partition id: when the last batch was taken, and the last long-lived call. */
   readonly #takenAtMs = new Map<number, number>();
   readonly #lasting = new Map<number, LastingCall>();
 
-  /** `id`: a cluster with another one refuses commands. */
+  /** `id` is sent with changes of the fleet, so that they are refused if the addresses lead to another cluster. */
   constructor(id: number, channel: Channel, sender: () => LinkSenderId | undefined, platform: Pick<Platform, 'clock' | 'timers'>) {
     this.#platform = platform;
     this.#sender = sender;
@@ -65,8 +65,8 @@ export class RemoteCluster implements MemberCluster {
   }
 
   /**
-   * `commands`: results of `encodeCommand`, joined. Resolves with undefined if the leader of the partition has taken them; until then
-   * no others may follow for it. `mayLast`: the cluster knows lasting calls.
+   * `commands`: results of `encodeCommand`, joined. Resolves with undefined if the leader of the partition has taken them; until then no
+   * others may follow for it. `mayLast`: the cluster supports long-lived calls.
    */
   async carry(address: LinkAddress, commands: Uint8Array, mayLast: boolean): Promise<Refusal | undefined> {
     const fields = { ...address, fromTimeline: BigInt(address.fromTimeline), sender: this.#sender() };
@@ -113,7 +113,7 @@ export class RemoteCluster implements MemberCluster {
   }
 
   #failed({ code, problem, reason, isAnswer }: CallFailure): Refusal {
-    // A broker that stands still keeps its connection, and one that is cut off from its cluster answers for ever.
+    // Moves on to the next address: a frozen broker keeps its connection open, and one that is cut off from its cluster keeps answering.
     if (isAnswer ? reason?.name === 'NO_LEADERS' : code === status.DEADLINE_EXCEEDED) this.channel.reset(problem);
     if (code !== status.PERMISSION_DENIED && code !== status.UNAUTHENTICATED) return refuse(code, problem, reason);
     const remedy = "start the brokers with --fleet-credentials-file or --fleet-tls-certificate of a user who may 'forward' there";

@@ -1,4 +1,8 @@
-/** Keeps a cluster that was given up during a move from bringing back instances that run elsewhere. */
+/**
+ * Keeps an instance from running twice when a lost or removed cluster returns to its fleet. If the target of a move is given up, the source
+ * *releases* the move and runs the instance itself. The target may have received a copy (an *arrival*) nevertheless. So a return is refused
+ * while such copies exist, and the operator is told to cancel them.
+ */
 
 import { entryOf, type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { clusterOfKey } from '../../../core/protocol/key.ts';

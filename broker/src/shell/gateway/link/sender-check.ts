@@ -1,6 +1,7 @@
 /**
- * Tells a cluster from its clones, which have its identity and its timeline. Each broker process has a random id and sends it with
- * its calls. The receiver asks the listed address for the id of that broker, and remembers the answer.
+ * Tells a cluster from its clones: brokers that run on a copy of its data, and so have the same identity. Each broker process has a random
+ * id and sends it with its calls to other clusters. The receiver asks the cluster's listed address for the id of that broker, compares the
+ * two, and caches the result (the verdict).
  */
 import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -39,14 +40,17 @@ export class SenderCheck {
     this.#list = list;
   }
 
-  /** Returns the last verdict at once, and begins a check if one is due. So the first commands of a sender seldom wait for theirs. */
+  /**
+   * Returns the cached refusal at once, or '', and begins a check if one is due. So the first commands of a sender seldom wait for the
+   * check.
+   */
   notice(sender: LinkSenderId | undefined): string {
     if (sender === undefined) return '';
     void this.refuse(sender);
     return this.#verdicts.get(sender.processId)?.refusal?.problem ?? '';
   }
 
-  /** Resolves with undefined if the commands of a sender count. One that names no process is believed. */
+  /** Resolves with undefined if the commands of a sender are accepted. A sender that names no process is accepted unchecked. */
   async refuse(sender: LinkSenderId | undefined, offered?: FleetList): Promise<Refusal | undefined> {
     if (sender === undefined) return undefined;
     const known = this.#verdicts.get(sender.processId);
@@ -68,7 +72,10 @@ export class SenderCheck {
     return command.value.timeline === 0 && (await this.#isHandOver(sender, command.value.list)) ? refusal : undefined;
   }
 
-  /** Whether the sender gives the home away. If it is a clone, the original goes on firing the timers that it hands over. */
+  /**
+   * Whether the sender hands over the role of the home, which fires timer start events. If it is a clone, the original would fire them,
+   * too.
+   */
   async #isHandOver(sender: LinkSenderId | undefined, offered: FleetList): Promise<boolean> {
     const known = await this.#list();
     return known?.epoch === offered.epoch && known.homeId === sender?.clusterId && offered.homeId !== known.homeId;
@@ -77,7 +84,7 @@ export class SenderCheck {
   async #check(sender: LinkSenderId, offered: FleetList | undefined): Promise<Refusal | undefined> {
     const list = offered ?? (await this.#list());
     const entry = list && entryOf(list, sender.clusterId);
-    // The partition refuses a cluster that its list lacks.
+    // A cluster that is not in the list needs no check here, because the partition refuses its commands.
     if (entry === undefined) return undefined;
     const key = `${sender.processId} ${entry.addresses.join()}`;
     const asking = this.#asking.get(key) ?? this.#ask(sender, entry).finally(() => this.#asking.delete(key));
@@ -91,7 +98,7 @@ export class SenderCheck {
     const addresses = [...entry.addresses.slice(first), ...entry.addresses.slice(0, first)];
     const found = await this.#clusters.visit({ id: entry.id, addresses }, (cluster) => cluster.identify(sender.nodeId));
     const known = this.#verdicts.get(sender.processId);
-    // Silence takes no confirmation back.
+    // A failed check does not revoke an earlier confirmation.
     if (isProblem(found) && known !== undefined && known.refusal === undefined) return undefined;
     const refusal = refusalOf(sender, entry, found);
     this.#remember(sender, refusal);

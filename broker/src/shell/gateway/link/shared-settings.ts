@@ -1,4 +1,7 @@
-/** The flags that change what a model does. In a fleet, that must not depend on the cluster in which an instance runs. */
+/**
+ * Compares, between the clusters of a fleet, the flags that change what a BPMN model does. An instance must behave the same in whichever
+ * cluster it runs. A joining cluster must match the *home*, which takes the fleet's deployments.
+ */
 import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
 import type { InstanceLimitOptions } from '../../../core/protocol/values/partition.ts';
 import { partition } from '../../../core/protocol/values/partition.ts';
@@ -13,7 +16,7 @@ export interface SharedOptions extends InstanceLimitOptions {
   readonly clock: string;
 }
 
-/** A default limit counts in full also where a small heap lowers it, because the machines of a fleet may differ. */
+/** An unset limit is reported with its default value, even where a small heap lowers it, because the machines of a fleet may differ. */
 export function settingsOf(options: SharedOptions): Settings {
   const { instanceBytesMax, instanceElementsMax } = partition.codec.initial;
   return {

@@ -1,7 +1,7 @@
 /**
- * Holds the due work of a broker that starts in a fleet, or resumes after a restore or a promotion, until its cluster has the list,
- * the definitions and the subscriptions of the others. Otherwise overdue timers would fire at a former home, use replaced versions,
- * and throw messages that nobody hears.
+ * Holds back the timers and other due work of a broker that starts in a fleet, or resumes after a restore or a promotion, until its cluster
+ * has caught up with the others: their list of clusters, their definitions and their message subscriptions. Otherwise overdue timers could
+ * fire in a cluster that is no longer in charge of them, start replaced versions, or throw messages that miss their subscriptions.
  */
 import type { FleetState } from '../../../core/engine/state/fleet.ts';
 import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
@@ -11,7 +11,9 @@ import { type Cancel, sleep, type Timers } from '../../platform/timers.ts';
 import type { Fleet, Inspection } from '../service/context/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 
-/** Longest wait for the next answer of a cluster, and for what one that answers has not sent yet. Milliseconds. */
+/**
+ * Longest wait for the next answer of a cluster (`SILENT_MS_MAX`), and for all data of those that answer (`BEHIND_MS_MAX`). Milliseconds.
+ */
 const SILENT_MS_MAX = 5_000;
 const BEHIND_MS_MAX = 30_000;
 /** Pause between two looks at a cluster, in milliseconds. */
@@ -46,7 +48,10 @@ export class StartHold {
     return this.#phase === 'holding';
   }
 
-  /** A restored cluster has dropped the subscriptions of the others, and a silent one cannot tell the proxies so. */
+  /**
+   * A restored cluster has dropped the subscriptions of the others. It reports that itself, because a silent cluster cannot warn the
+   * proxies.
+   */
   get lacksSubscriptions(): boolean {
     return this.#phase === 'holding' && this.#isAfterRestore;
   }
@@ -121,7 +126,10 @@ export class StartHold {
   }
 }
 
-/** A cluster that was declared lost or removed gets nothing but the list. A restored one gets more once both lists name its timeline. */
+/**
+ * Whether the other cluster has something that the own one still waits for. A lost or removed cluster waits only for the list. A restored
+ * one also waits until the list names its new timeline, because it gets nothing else before.
+ */
 function isAhead({ report: other }: Inspection, { report: own, fleet }: Inspection): boolean {
   if (other.listVersion > own.listVersion) return true;
   const entry = fleet && entryOf(fleet.list, own.clusterId);

@@ -36,7 +36,7 @@ export class Survey {
     return new Survey(fleet, answers);
   }
 
-  /** What a cluster has said, if it is the one that the list means. */
+  /** What a cluster has answered, or why that does not count: it must be the cluster that the list names, with the listed data. */
   member(entry: FleetEntry): Inspection | Refusal {
     return this.#checked(entry, memberProblem);
   }
@@ -46,7 +46,7 @@ export class Survey {
     return this.#checked(entry, identityProblem);
   }
 
-  /** All clusters that have answered and are what the list means. */
+  /** All clusters that have answered and are the ones that the list names. */
   members(): readonly { readonly entry: FleetEntry; readonly seen: Inspection }[] {
     return this.fleet.list.clusters.flatMap((entry) => {
       const seen = this.member(entry);
