@@ -1,6 +1,7 @@
 /**
- * A cluster that was away may have missed suspensions and limits. The proxy takes no jobs from it until it has the revision
- * of the home, as long as the home is there to send it.
+ * A cluster that the proxy could not reach may have missed suspensions and job limits. It gets them from the *home*, the cluster that takes
+ * deployments, together with the home's revision number. So the proxy takes no jobs from the cluster until it reports that revision, unless
+ * the home is not there to send it.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { sleep, until } from '../../platform/timers.ts';
@@ -8,7 +9,7 @@ import type { Refusal } from '../service/requests/refusal.ts';
 import { PROBE_MS } from './cluster-health.ts';
 import type { ClusterRoute, ProxyParts } from './cluster-route.ts';
 
-/** Longest wait, ms. After it, a broken link between two clusters would stop all work of one. */
+/** Longest wait, ms. Without a limit, a broken link between two clusters would stop all jobs of one of them. */
 export const CATCH_UP_MS_MAX = 10_000;
 
 interface Fleet {
@@ -38,7 +39,10 @@ export async function catchUp(cluster: ClusterRoute, fleet: Fleet, { clock, time
   return true;
 }
 
-/** A report leaves out partitions without a leader. They count only if others were behind, so that an election delays no job. */
+/**
+ * A report leaves out partitions without a leader. They count as behind only if others were behind before, so that an election delays no
+ * job.
+ */
 function isBehind({ id, report, entry }: ClusterRoute, home: ClusterRoute, wasBehind: boolean): boolean {
   if (home.id === id || entry.state === 'lost') return false;
   if (report === undefined || home.report === undefined) return home.hasLeaders;

@@ -15,6 +15,6 @@ export interface ClusterBackend extends Pick<ProxiedCluster, 'forward' | 'foreig
   probe(): void;
   /** Answers the commands that still wait to be sent. */
   refuseWaiting(refusal: Refusal): void;
-  /** Gives no more signs, and calls `done` when the commands that were sent are answered. */
+  /** Reports no more health signs, and calls `done` when the commands that were sent are answered. */
   retire(done: () => void): void;
 }

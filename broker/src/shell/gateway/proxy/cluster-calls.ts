@@ -40,7 +40,7 @@ export function callClusters<Request, Response>(
   return scatter<ProxiedCluster, Response>(clusters, (cluster) => callCluster(cluster, method, request, caller), refusalOfCluster);
 }
 
-/** The `Query` of a proxy. */
+/** Runs a query at a proxy: asks all clusters and merges their answers. */
 export async function queryFleet<Request, Response extends object>(
   { operation, method, ...rpc }: QueryRpc<Request, Response>,
   request: Request,
@@ -55,8 +55,9 @@ export async function queryFleet<Request, Response extends object>(
 }
 
 /**
- * Makes a change in every cluster of ours that is not lost. Resolves with the responses, or with the first refusal. `remarks`: a
- * sentence for a refusal after which only some clusters have the change, by whether the home is among them.
+ * Makes a change in every cluster of ours that is not lost. Resolves with the responses, or with the first refusal. `remarks`: what to add
+ * to the refusal if only some clusters have made the change, depending on whether the home (the cluster that takes deployments) is among
+ * them.
  */
 export async function changeEveryCluster<Response>(
   clusters: Clusters,

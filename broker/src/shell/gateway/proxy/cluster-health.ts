@@ -1,4 +1,7 @@
-/** Judges one cluster by its answers. It depends on no other cluster and no other proxy. */
+/**
+ * A proxy's failure detector for one cluster: it is `up`, `silent` (probes go unanswered) or `down` (probes fail). The judgement depends on
+ * no other cluster and no other proxy.
+ */
 import type { Clock } from '../../platform/clock.ts';
 import type { HealthSigns } from './cluster-backend.ts';
 import type { ClusterHealth } from './clusters.ts';
@@ -7,7 +10,7 @@ import type { ClusterHealth } from './clusters.ts';
 export const PROBE_MS = 250;
 /** Open calls end when the silence has lasted this many times the silence time-out. */
 const GIVE_UP_FACTOR = 1.5;
-/** A gateway that knows no leader for this many times the silence time-out is left. An election takes less. */
+/** When a gateway has known no leader for this many silence time-outs, the next address is tried. An election takes less. */
 const LEADERLESS_FACTOR = 3;
 
 export interface HealthActions {
@@ -63,14 +66,14 @@ export class HealthJudge implements HealthSigns {
     const nowMs = this.#clock.monotonicMs();
     this.#silentMs += Math.min(nowMs - this.#countedMs, 2 * PROBE_MS);
     this.#countedMs = nowMs;
-    // The last answer came just after a probe, so the count is a little short of a whole number of ticks.
+    // Half a tick is added, because the last answer came just after a probe and the count is a little short of whole ticks.
     const silentMs = this.#silentMs + PROBE_MS / 2;
     if (silentMs >= this.#silenceMs && this.health !== 'silent') this.#become('silent', `it has not answered for ${this.#silenceMs} ms`);
     if (silentMs >= this.#silenceMs * GIVE_UP_FACTOR) {
       this.#silentMs = 0;
       this.#actions.reset(this.reason);
     }
-    // A broker that is cut off from its cluster answers for ever, while the others may work.
+    // A broker that is cut off from its cluster keeps answering, while the cluster's other brokers may work.
     this.#leaderlessMs = this.health === 'up' && this.isLeaderless ? this.#leaderlessMs + PROBE_MS : 0;
     if (this.#leaderlessMs >= this.#silenceMs * LEADERLESS_FACTOR && this.#actions.hasOtherAddress()) {
       this.#leaderlessMs = 0;

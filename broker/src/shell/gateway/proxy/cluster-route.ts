@@ -1,4 +1,7 @@
-/** One cluster behind a proxy: its entry in the list, the way to it, its health and its counts. */
+/**
+ * One cluster behind a proxy: its entry in the fleet's list, the connection to it, its health, and its counters. A cluster that answers
+ * counts as down if its identity or its timeline (which each restore changes) is not the one in the list.
+ */
 
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
@@ -41,7 +44,7 @@ export class ClusterRoute implements ProxiedCluster {
   readonly definitionKeys: DefinitionKeys;
   /** The commands that were sent, by status and latency. */
   readonly calls: MethodMetrics;
-  /** Commands that went on to another cluster, and how often it has ceased to be up. */
+  /** Commands that failed over to another cluster, and the number of times that this cluster has stopped being up. */
   readonly counts = { failOvers: 0, outages: 0 };
   entry: FleetEntry;
   channel: Channel;
@@ -56,12 +59,15 @@ export class ClusterRoute implements ProxiedCluster {
   #lastHealth: ClusterHealth | undefined;
   /** Why what answers at the addresses is not the cluster of the list. */
   #mismatch: string | undefined;
-  /** When it was ready again after an outage. Infinity: it may still lack deployments. */
+  /** When it was ready again after an outage. Its share of new work grows from then on. Infinity: it may still lack deployments. */
   #returnedMs = Number.NEGATIVE_INFINITY;
-  /** Since when its reports have named each of their uninformed clusters, by id. */
+  /** By the id of each cluster that lacks this one's message subscriptions: since when this one has reported that. */
   #uninformedSinceMs = new Map<number, number>();
   #homeId: number;
-  /** The highest timeline that any list has named for this identity. The list of a forced home may name a lower one. */
+  /**
+   * The highest timeline that any list has named for this identity. After a forced change of the home cluster, the list may name a lower
+   * one.
+   */
   #timeline: number;
   /** The identity that the list named when the report was asked for. */
   #askedIdentity = '';
@@ -186,7 +192,9 @@ export class ClusterRoute implements ProxiedCluster {
     backend.retire(() => channel.close());
   }
 
-  /** `revision`: the newest one that any cluster has reported. `asked`: the entry when the query was sent. */
+  /**
+   * Takes a report. `revision`: the highest deployment revision that any cluster has reported. `asked`: the entry when the query was sent.
+   */
   reported(report: ClusterReport, revision: bigint, asked: FleetEntry): void {
     this.#askedIdentity = asked.identity;
     this.report = report;
@@ -240,7 +248,7 @@ export class ClusterRoute implements ProxiedCluster {
     if (unavailable !== undefined) this.#backend.refuseWaiting(unavailable);
   }
 
-  /** Only new work can show whether expired commands were the last ones, so it begins with a small share. */
+  /** If the overdue commands have expired, only new work can show whether the stall is over, so the cluster begins with a small share. */
   #stallChanged(change: StallChange): void {
     const { log, clock } = this.#parts;
     if (change === 'stalled') log.warn({ cluster: this.id, reason: this.weakness }, 'a cluster is stalled, and new work avoids it');

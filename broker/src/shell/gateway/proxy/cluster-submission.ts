@@ -1,4 +1,8 @@
-/** Clusters as the targets of a command. The cluster checks the request and the caller's limits. */
+/**
+ * Routes one client command from a proxy to a cluster of the fleet: the cluster in its key, the owner of its id or correlation key, the
+ * *home* (which takes deployments), any cluster, or all. The cluster checks the request and the caller's limits. A *foreign* cluster speaks
+ * only Zeebe's protocol.
+ */
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -82,7 +86,7 @@ export class ClusterSubmission<Request, Response> extends Submission<Request, Re
     return this.context.clusters.pick(tried, this.#mayBeForeign);
   }
 
-  /** A cluster that was cut off may not know yet that it lacks a deployment. A foreign one has definitions of its own. */
+  /** The next cluster to try when one lacks the definition: the home, or a foreign cluster, which has definitions of its own. */
   protected withDefinitions(tried: readonly ProxiedCluster[]): ProxiedCluster | undefined {
     const { clusters } = this.context;
     const home = clusters.home();
@@ -100,7 +104,7 @@ export class ClusterSubmission<Request, Response> extends Submission<Request, Re
       this.#isListNew = true;
       return void clusters.lookUp(find).then((found) => this.isOver || this.#sendBound(() => found));
     }
-    // A cluster that answers follows its former keys itself.
+    // A reachable cluster forwards the keys of instances that have left it. Only for an unreachable, inactive one does the proxy search.
     if (cluster.entry.state !== 'active' && cluster.unavailable !== undefined && this.rpc.keyOf !== undefined)
       return this.#lookElsewhere(cluster.unavailable);
     cluster.forward(this.rpc, this.request, this, (result, written) => {
@@ -128,7 +132,7 @@ export class ClusterSubmission<Request, Response> extends Submission<Request, Re
     else this.end(refusal, undefined);
   }
 
-  /** Other calls fail over, so the caller would wonder why this one does not. */
+  /** Explains why a call for an unavailable home cannot fail over as other calls do. */
   #withRemedy(refusal: Refusal, { unavailable }: ProxiedCluster): Refusal {
     if (this.rpc.operation.fleet !== 'home' || refusal.problem !== unavailable?.problem) return refusal;
     const remedy = `repeat the call when it is back. ${lastResort('force-home ID')}, and names its successor`;

@@ -21,16 +21,16 @@ export interface ProxiedCluster {
   readonly report: ClusterReport | undefined;
   /** Only a cluster that is `up` gets calls; the others get probes. */
   readonly health: ClusterHealth;
-  /** Whether it is up, and has had the time to take over the suspensions and limits that it has missed. */
+  /** Whether jobs may be taken from it: it is up, and has had the time to catch up on the suspensions and job limits that it missed. */
   readonly sendsJobs: boolean;
-  /** Whether it is up, and has finished no create or message for the silence time-out although some wait. */
+  /** Whether it is up, but has finished no create or message within the silence time-out, although some are waiting. */
   readonly isHung?: boolean;
-  /** For how long its reports have said that a cluster lacks its subscriptions, in milliseconds. Undefined if they do not. */
+  /** For how long it has reported that the given cluster lacks its message subscriptions, in milliseconds. Undefined if it does not. */
   uninformedMs?(clusterId: number): number | undefined;
   /** Its calls end with UNAVAILABLE when the cluster falls silent. */
   readonly channel: Channel;
   readonly definitionKeys: DefinitionKeys;
-  /** How jobs come from a foreign cluster. Undefined for ours. */
+  /** How jobs come from a foreign cluster, one that speaks only Zeebe's protocol. Undefined for ours. */
   readonly foreignJobs?: ClusterJobs | undefined;
   /** `failOvers`: commands that it did not take, and that went on to another cluster. */
   readonly counts: { failOvers: number };

@@ -1,13 +1,13 @@
 /**
- * Notices that the commands of a cluster hang while its heartbeats work, as they do when a disk stalls. It counts
- * commands by the tick in which they were sent, so a command needs no timer, and a proxy that stands still blames nobody.
+ * Notices that the commands of a cluster hang while its heartbeats work, as they do when a disk stalls. It counts commands by the tick in
+ * which they were sent, so a command needs no timer, and a pause of the proxy is not blamed on the cluster.
  */
 import { type Status, status } from '../../../core/protocol/status.ts';
 import type { CommandRpc } from '../service/context/command-rpc.ts';
 import { type Operation, operations } from '../service/operations/operations.ts';
 import { PROBE_MS } from './cluster-health.ts';
 
-/** Others can wait on purpose: for a listener, or for another cluster. */
+/** The operations that are watched. Others can take long on purpose, waiting for a listener or for another cluster. */
 const PROMPT_OPERATIONS: ReadonlySet<Operation> = new Set([
   operations.createProcessInstance,
   operations.createProcessInstances,
@@ -46,12 +46,15 @@ export class CommandWatch {
     this.#timeoutTicks = Math.ceil(timeoutMs / PROBE_MS);
   }
 
-  /** Whether it is stalled and finishes no command at all. One that is overloaded, or has lost only some partitions, does. */
+  /**
+   * Whether it is stalled and finishes no command at all. A cluster that is overloaded, or has lost only some partitions, still finishes
+   * some.
+   */
   get isHung(): boolean {
     return this.isStalled && this.#ticksWithoutResult > this.#timeoutTicks;
   }
 
-  /** Give the result to {@link answered}. */
+  /** Counts a command that was sent. Pass the result to {@link answered}. */
   sent(): Cohort {
     this.#newest.open++;
     return this.#newest;

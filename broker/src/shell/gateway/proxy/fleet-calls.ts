@@ -43,7 +43,7 @@ async function listClusters(clusters: FleetClusters, isLocal: boolean): Promise<
   };
 }
 
-/** Every cluster of ours serves every change. The home is asked if it is up. */
+/** Any cluster but a foreign (Zeebe) one can serve a change. The home, which alone changes the list, is preferred if it is up. */
 async function changeFleet<Request, Response extends { readonly list?: ClusterList | undefined }>(
   clusters: FleetClusters,
   method: ChannelMethod<Request, Response>,

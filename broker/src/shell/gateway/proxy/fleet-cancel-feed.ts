@@ -1,4 +1,4 @@
-/** Brings the notices of canceled jobs from all clusters to a proxy. Foreign clusters send none. */
+/** Brings the notices of canceled jobs from all clusters to a proxy. Foreign clusters, which speak only Zeebe's protocol, send none. */
 
 import { type Status, status } from '../../../core/protocol/status.ts';
 import { CanceledJobFeedService } from '../../../gen/proto/millrace/fleet/v1/canceled_jobs.ts';

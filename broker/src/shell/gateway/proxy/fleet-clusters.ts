@@ -1,4 +1,8 @@
-/** Keeps the {@link Clusters} of a proxy up to date: takes the newest list, probes each cluster, and divides new work. */
+/**
+ * Keeps the {@link Clusters} of a proxy up to date: takes the newest list of clusters, probes each cluster, and divides new work among
+ * them. The *home* is the cluster that changes the list and takes deployments, which it counts in a *revision*. A *foreign* cluster speaks
+ * only Zeebe's protocol.
+ */
 import { FleetService } from '@millrace/proto/v1/fleet';
 import { REPORT_INTERVAL_MS } from '../../../core/engine/fleet/report.ts';
 import { CLUSTERS_MAX, type FleetList, isNewerList } from '../../../core/protocol/fleet-list.ts';
@@ -20,9 +24,9 @@ import { Rotation, sharesOf } from './shares.ts';
 /** The clusters are asked for their list and report with every so many probes. */
 const PROBES_PER_REPORT = REPORT_INTERVAL_MS / PROBE_MS;
 /**
- * New work of one round of the event loop stays with one cluster, because each part of a split batch costs a write and a
- * commit. A cluster gets at most its share of this much recent work in a row, ms, and of so many commands. So light
- * traffic alternates, and a burst is still divided.
+ * New work of one round of the event loop goes to one cluster, because each part of a split batch costs a write and a commit. Such a series
+ * is limited to the cluster's share of a *cycle*: the commands of the last `CYCLE_MS` milliseconds, and at most `CYCLE_MAX`. So light
+ * traffic alternates between clusters, and a burst is still divided.
  */
 const CYCLE_MS = 100;
 const CYCLE_MAX = 256;
@@ -43,7 +47,7 @@ export class FleetClusters implements Clusters {
   readonly #removed = new Set<ClusterRoute>();
   readonly #catchingUp = new Set<ClusterRoute>();
   readonly #otherFleets = new Set<string>();
-  /** Choices of a cluster since the last tick, and the cycle of the rotations that follows from the tick before. */
+  /** The number of picks since the last tick, and the length of the cycle that follows from the picks of the tick before. */
   #picks = 0;
   #cycle = 0;
   #isInRound = false;
@@ -136,7 +140,7 @@ export class FleetClusters implements Clusters {
     this.all = list.clusters.map((entry) => {
       const known = before.find(({ id, entry: { isForeign } }) => id === entry.id && isForeign === entry.isForeign);
       const cluster: ClusterRoute = known ?? new ClusterRoute(entry, list, this.#parts, () => this.#healthChanged(cluster));
-      // One that joins later gets suspensions and limits before it gets instances.
+      // A cluster that joins later need not catch up, because it gets suspensions and job limits before it gets instances.
       if (before.length === 0) cluster.mustCatchUp = !entry.isForeign;
       if (known === undefined) cluster.tick();
       else known.update(entry, list);
@@ -185,7 +189,8 @@ export class FleetClusters implements Clusters {
     this.#divide();
     if (this.#ticks++ % PROBES_PER_REPORT !== 0) return;
     for (const cluster of this.all) void this.#ask(cluster);
-    // The addresses in the list may all be out of date, and a lost cluster may not get newer lists.
+    // Without a source of lists, `--clusters` is asked again: the listed addresses may all be outdated, and a lost cluster's list may be,
+    // too.
     const hasSource = this.all.some(({ isAnswering, entry }) => isAnswering && !entry.isForeign && entry.state !== 'lost');
     if (!this.#isSeeking && !hasSource) void this.#seek();
   }
@@ -203,7 +208,7 @@ export class FleetClusters implements Clusters {
       return this.#changed();
     }
     if (founded !== undefined) this.adopt(founded, '--clusters');
-    // It may have been removed on purpose, so it is not added.
+    // A cluster of `--clusters` that is not in the fleet may have been removed on purpose, so it gets a warning and is not added.
     if (isFirst)
       for (const { addresses, answer } of asked)
         if (
@@ -215,7 +220,9 @@ export class FleetClusters implements Clusters {
     this.#seeds.rest();
   }
 
-  /** An answer that is on its way may be older than what the caller knows. */
+  /**
+   * Asks with a query that starts after this call, because an answer that is already on its way may be older than what the caller knows.
+   */
   #askAnew(cluster: ClusterRoute): Promise<boolean> {
     const open = this.#asking.get(cluster);
     if (open === undefined) return this.#ask(cluster);

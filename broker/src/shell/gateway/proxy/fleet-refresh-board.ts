@@ -1,4 +1,4 @@
-/** Proxies do not know each other, so they agree at the home cluster on who refreshes a session. */
+/** Lets only one proxy refresh a login session. Proxies do not know each other, so they agree at the fleet's home cluster. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { SessionsService } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { PostRefresh } from '../service/authorization/refresh-board.ts';

@@ -15,7 +15,7 @@ import type { Clusters, ProxiedCluster } from './clusters.ts';
 
 /** The clusters are asked this often, and after each change of the list or of their health, ms. */
 const ASK_MS = 5000;
-/** A broker is shown with this times its cluster id, plus its node id. */
+/** A broker is shown with the node id `clusterId * NODES_PER_CLUSTER + nodeId`. */
 const NODES_PER_CLUSTER = 1000;
 
 /** The partitions of a cluster that is not up are shown as dead. */
@@ -61,7 +61,7 @@ export class FleetTopology implements TopologyView {
     return factors.length === 0 ? 0 : Math.min(...factors);
   }
 
-  /** Zeebe's clients expect partitions from 1 to their count, so they are numbered through. */
+  /** Zeebe's clients expect partitions from 1 to their count, so they are numbered consecutively across the clusters. */
   brokers(): readonly BrokerView[] {
     const countBefore = ({ id }: ProxiedCluster): number =>
       this.#clusters.all.reduce((sum, other) => sum + (other.id < id ? (this.#answers.get(other)?.partitionsCount ?? 0) : 0), 0);
@@ -90,7 +90,7 @@ export class FleetTopology implements TopologyView {
     });
   }
 
-  /** Here, partitions have the numbers that keys have. */
+  /** Unlike in {@link brokers}, partitions have the fleet-wide numbers that are in keys. */
   async askBrokers(): Promise<readonly BrokerView[]> {
     await this.refresh();
     return this.#brokers(({ id }) => partitionNumber(id, 0));

@@ -1,4 +1,4 @@
-/** Sends commands to a cluster of ours. It keeps one stream open, and moves to another broker when that one stops. */
+/** Sends a proxy's commands to a Millrace cluster. It keeps one stream open, and moves to another broker when that one stops. */
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -15,7 +15,7 @@ import { ForwardStream } from './forward-stream.ts';
 /** Most commands of one cluster without an answer, and most bytes that wait to be sent to it. */
 const OPEN_COMMANDS_MAX = 100_000;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
-/** Streams that are opened at once after the loss of one that has worked. The first may still reach the broker that stops. */
+/** How often a stream is reopened at once after the loss of one that has worked. The first try may still reach the broker that stops. */
 const REOPENINGS_MAX = 2;
 
 export class OwnBackend implements ClusterBackend {

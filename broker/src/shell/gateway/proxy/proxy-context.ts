@@ -61,7 +61,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   const topology = new FleetTopology(clusters, timers);
   const jobs = new FleetJobs({ clusters, timers, random, clock, metrics, log });
   const { readModel, repairs } = fleetQueries(clusters, { timers, metrics, shuttingDown: shuttingDown.signal });
-  // Expressions that the proxy evaluates itself see the moves that it has passed on.
+  // The proxy follows the moves of the test clock that it passes on, so that expressions which it evaluates itself see them.
   const ownClock = createControlledClock(clock);
   const workers = new LocalWorkers(ownClock);
   const submit: Submit = (rpc, request, caller, index) => {
@@ -87,7 +87,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     readModel: () => readModel,
     moveClock: (move, requester) => moveClocks(clusters, ownClock, move, requester),
     query: (rpc, request, requester) => queryFleet(rpc, request, clusters, requester),
-    // Each cluster refuses for itself.
+    // A proxy is never overloaded as a whole: each cluster refuses commands by itself.
     isFull: () => false,
     timers,
     random,

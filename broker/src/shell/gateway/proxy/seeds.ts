@@ -6,7 +6,7 @@ import { status } from '../../../core/protocol/status.ts';
 import type { CallFailure, Channel, OpenChannel } from '../fleet/channel.ts';
 import { listOfMessage } from '../fleet/fleet-list.ts';
 
-/** A cluster must send its list within this time, and the fleet must be founded within that, ms. */
+/** Time-outs of the query for a cluster's list, and of the founding of a fleet, ms. */
 export const REPORT_TIMEOUT_MS = 3000;
 const FOUND_TIMEOUT_MS = 30_000;
 
@@ -16,7 +16,7 @@ export interface Seed {
   readonly addresses: readonly string[];
 }
 
-/** Why there is no list. `isLasting`: only an operator can change that. */
+/** Why there is no list. `isLasting`: a retry will not help, so an operator must act. */
 export interface SeedProblem extends Problem {
   readonly isLasting: boolean;
 }
@@ -51,7 +51,7 @@ export class Seeds {
   }
 
   /**
-   * Founds a fleet of clusters that have all answered without a list. With only some of them, the proxies of two sites
+   * Founds a fleet, provided that all clusters have answered and none has a list. If some answers were enough, the proxies of two sites
    * that are cut off from each other would found two fleets.
    */
   async found(asked: readonly Asked[]): Promise<FleetList | SeedProblem> {

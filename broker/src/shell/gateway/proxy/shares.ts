@@ -15,9 +15,9 @@ export interface Candidate {
 }
 
 /**
- * Returns the share of each candidate. They add up to 1. The first group that has a member gets all: those of the own
- * site, the others, those with the weight 0, the doubtful ones. What a growing share leaves goes to the clusters at full
- * size in the first group that has one.
+ * Returns the share of each candidate. The shares add up to 1. All work goes to the first of these groups that has a member, by weight: the
+ * clusters of the own site, those of other sites, those with the weight 0, the doubtful ones. The part that a ramping cluster does not get
+ * yet goes to the best group of clusters that are at full size.
  */
 export function sharesOf(candidates: readonly Candidate[]): number[] {
   const first = byWeight(candidates, () => true);
@@ -66,7 +66,7 @@ export class Rotation<T> {
     return this.#shares.find(([one]) => one === member)?.[1] ?? 0;
   }
 
-  /** A run that begins with this choice is at most as long as its member's share of `cycle` choices. */
+  /** Chooses a member. A run of choices that begins here lasts for at most that member's share of `cycle` choices. */
   next(cycle: number): T | undefined {
     let richest: T | undefined;
     let richestShare = 0;

@@ -1,4 +1,4 @@
-/** Runs the commands of the service layer in a foreign cluster, as far as Zeebe's protocol has them. */
+/** Runs the commands of a proxy in a *foreign* cluster, one that speaks only Zeebe's gRPC protocol, as far as that protocol has them. */
 import { GatewayService, type UpdateJobTimeoutRequest } from '@millrace/proto/gateway';
 import type * as v1 from '@millrace/proto/v1/commands';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -31,7 +31,7 @@ const methods = new Map(
 /** Commands that have another form in Zeebe's protocol, by their names. */
 const adapters = new Map<string, Adapter>([
   ['UpdateJobTimeout', (job: UpdateJobTimeoutRequest, { leases }) => leases.update(job)],
-  // The retries of the job are not known here, so its lease is ended instead.
+  // Giving a job back by failing it needs its retries, which are not known here. So its lease is cut to 1 ms instead.
   ['GiveBackJob', (job: OfJob, { leases }) => leases.update({ ...job, timeout: 1n })],
   ['ExtendLease', extendLease],
   ['v1.UpdateJob', updateJob],

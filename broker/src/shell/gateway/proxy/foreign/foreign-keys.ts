@@ -1,6 +1,6 @@
 /**
- * Translates the keys of a foreign cluster. Its keys name a partition and no cluster, so the proxy adds the cluster's id in
- * the fleet to their upper bits, and removes it again. With the id 0, the keys of Zeebe stay as they are.
+ * Translates the keys of a foreign cluster, one that speaks only Zeebe's protocol. Its keys name a partition and no cluster, so the proxy
+ * adds the cluster's id in the fleet to their upper bits, and removes it again. With the id 0, the keys of Zeebe stay as they are.
  */
 import { COUNTER_BITS, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../../../core/protocol/key.ts';
 

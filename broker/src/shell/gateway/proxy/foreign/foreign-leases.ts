@@ -1,6 +1,7 @@
 /**
- * Leases of the jobs of a foreign cluster. Zeebe's protocol has no confirmation of a delivery. So the proxy takes a job with a
- * short lease, and extends it when the job has reached a worker: a proxy that dies strands its jobs only for the short one.
+ * Leases of the jobs of a foreign cluster, one that speaks only Zeebe's protocol. That protocol has no confirmation of a delivery. So the
+ * proxy takes a job with a short lease, and extends it when the job has reached a worker: a proxy that dies strands its jobs only for the
+ * short lease.
  */
 import { ActivatedJob, GatewayService, type UpdateJobTimeoutRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';

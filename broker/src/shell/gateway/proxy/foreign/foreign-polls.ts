@@ -1,4 +1,8 @@
-/** Gets the jobs of a foreign cluster. All workers that ask for the same jobs share one long poll. */
+/**
+ * Gets jobs from a foreign cluster, one that speaks only Zeebe's protocol, by polling `ActivateJobs`. All workers that ask for the same
+ * jobs share one *offer*: their summed credits, served by one long poll. A *query* asks whether any jobs wait right now, for a worker that
+ * does not want to wait.
+ */
 import type { ActivatedJob } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../../core/protocol/status.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';

@@ -1,6 +1,7 @@
 /**
- * Brings foreign clusters what the link brings ours: deployments, messages and signals. It also routes the calls that name
- * one of their definitions. A proxy has no data, so a copy that cannot be made now fails its call.
+ * Copies deployments, messages and signals to *foreign* clusters, which speak only Zeebe's protocol. Our own clusters exchange these among
+ * themselves, but for foreign ones the proxy must do it. It also routes the calls that name a definition of a foreign cluster. A proxy
+ * stores nothing, so a copy that cannot be made now fails its call.
  */
 
 import type { BroadcastSignalRequest, PublishMessageRequest } from '@millrace/proto/gateway';
@@ -21,10 +22,13 @@ import { clusterOfKey } from './foreign-keys.ts';
 import { creationOf } from './plain-create.ts';
 import { START_EVENTS_AGE_MS, StartEvents } from './start-events.ts';
 
-/** A call waits for a silent cluster, and tries a copy that did not arrive, so often and with this pause in ms. */
+/** How often a call checks a silent cluster, or retries a copy that did not arrive, and the pause between tries in ms. */
 const COPY_TRIES_MAX = 50;
 const COPY_PAUSE_MS = 100;
-/** An id counts only while its message lives, so one that lives for less is not copied again after a lost answer, ms. */
+/**
+ * A message id deduplicates only while its message lives. So a message with a shorter time to live is not copied again after a lost answer,
+ * ms.
+ */
 const REPEATABLE_TTL_MS = 60_000n;
 
 type Parts = Pick<ServiceContext, 'timers' | 'clock' | 'metrics'> & { readonly clusters: Clusters };
@@ -48,7 +52,7 @@ export function withForeignClusters(inner: Submit, parts: Parts): Submit {
     if (rpc.keyOf !== undefined || !all.some(({ entry }) => entry.isForeign)) return inner(rpc, request, caller, index);
     const foreign = all.filter(({ entry }) => entry.isForeign);
     const ownerId = clusterOfKey(definitionKeyOf(rpc, request) ?? 0n);
-    // The keys of the fleet's definitions keep the id of its first home, which a foreign cluster may have taken since.
+    // The fleet's own definition keys keep the id of the cluster that first took deployments. A foreign cluster may have that id by now.
     const owner = ownerId === parts.clusters.list?.keyClusterId ? undefined : foreign.find(({ id }) => id === ownerId);
     const copy = copyOf(rpc, request);
     if (owner === undefined && copy === undefined) return inner(rpc, request, caller, index);
@@ -138,7 +142,7 @@ async function sendWithCopies<Response>(
   const targets = foreign.filter(({ entry: { state } }) => state === 'active' || (state === 'draining' && event !== undefined));
   const starts = targets.length > 0 && event !== undefined && (await startsProcess(event, startEvents, parts));
   if (isProblem<Refusal>(starts)) return [starts];
-  // It would start an instance in each cluster.
+  // An event that starts a process is not copied, because it would start an instance in each cluster.
   if (starts || targets.length === 0) return send();
   for (let tries = 1; tries < COPY_TRIES_MAX && targets.some(({ health }) => health === 'silent'); tries++)
     await sleep(parts.timers, COPY_PAUSE_MS);
@@ -162,7 +166,10 @@ async function sendWithCopies<Response>(
   return [refuse(code, `${cause}. Repeat it when that can succeed; ${remedy(cluster)}. Its answer: ${failure.problem}`)];
 }
 
-/** A partition that is busy or elects a leader leaves a report out. Clients do not repeat a message without an id, so the proxy waits. */
+/**
+ * Whether the event starts a process. No cluster can say so while its partition 1 is busy or elects a leader. The proxy then retries,
+ * because clients do not repeat a message without an id.
+ */
 async function startsProcess(event: StartEvent, startEvents: StartEvents, parts: Parts): Promise<boolean | Refusal> {
   const endMs = parts.clock.monotonicMs() + COPY_TRIES_MAX * COPY_PAUSE_MS;
   for (;;) {
@@ -183,7 +190,7 @@ async function copyTo(cluster: ProxiedCluster, { rpc, request, event, isRepeatab
     const result = await new Promise((resolve) => cluster.forward(rpc, request, {}, resolve));
     if (!isProblem<Refusal>(result) || result.code === status.ALREADY_EXISTS) return undefined;
     if (isGivenUp(cluster, parts)) return undefined;
-    // Nothing waits in a cluster that lacks signals, or the tenant.
+    // A cluster without signals, or without the tenant, has nothing that waits for this event, so the copy is not needed.
     const lacksTenant = result.code === status.INVALID_ARGUMENT && event?.tenantId !== DEFAULT_TENANT;
     if (event !== undefined && (result.code === status.UNIMPLEMENTED || lacksTenant)) return undefined;
     const mayRepeat = result.isUnwritten === true || (isRepeatable && result.code === status.UNAVAILABLE);

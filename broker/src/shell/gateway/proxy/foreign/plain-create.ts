@@ -1,4 +1,4 @@
-/** Which new instances a foreign cluster can take. */
+/** Decides which requests for new instances a proxy may send to a foreign cluster, one that speaks only Zeebe's protocol. */
 import type { CreateProcessInstanceRequest } from '@millrace/proto/gateway';
 import type { Caller } from '../../service/authorization/caller.ts';
 import type { Operation } from '../../service/operations/operations.ts';
@@ -18,8 +18,8 @@ export function creationOf({ name }: Operation, request: unknown): CreateProcess
 }
 
 /**
- * Whether a command creates the latest version of a process by its id, and nothing else. A foreign cluster has version
- * numbers and definition keys of its own, and a Zeebe that is too old for a field ignores it without a word.
+ * Whether a command creates the latest version of a process by its id, and nothing else. A foreign cluster has version numbers and
+ * definition keys of its own, and a Zeebe that is too old for a field silently ignores it.
  */
 export function isPlainCreate(operation: Operation, request: unknown, caller: Caller | undefined): boolean {
   const creation = creationOf(operation, request);

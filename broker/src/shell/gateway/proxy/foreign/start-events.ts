@@ -1,4 +1,7 @@
-/** Knows which messages and signals start a process in the fleet's own clusters. Foreign clusters get no copies of those. */
+/**
+ * Knows which messages and signals start a process in the fleet's own clusters. The proxy does not copy those to foreign (Zeebe) clusters,
+ * where they would start a second instance.
+ */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -35,7 +38,7 @@ export class StartEvents {
     return isProblem<Refusal>(known) ? known : known.has(textOf(event));
   }
 
-  /** The home has each deployment first, and a cluster that is joining may have none. */
+  /** Asks the home first, the cluster that gets each deployment before the others. A joining cluster may have none, and is not asked. */
   async #ask(): Promise<ReadonlySet<string> | Refusal> {
     const { all, list } = this.#clusters;
     const able = all.filter(({ health, entry }) => health === 'up' && !entry.isForeign && ['active', 'draining'].includes(entry.state));

@@ -1,4 +1,8 @@
-/** How a proxy gets jobs from one cluster: over a feed from ours, and by polls from foreign ones. */
+/**
+ * The interface through which a proxy gets jobs from one cluster: by a stream from ours, and by polls from one that speaks only Zeebe's
+ * protocol. The proxy opens an *offer* for one kind of jobs and grants it credits, one for each job. A numbered *query* asks the cluster to
+ * say when it has sent all jobs that wait right now.
+ */
 import { ActivateJobsRequest } from '@millrace/proto/gateway';
 import type { JobSelection } from '../../service/context/job-source.ts';
 import type { Refusal } from '../../service/requests/refusal.ts';
@@ -12,7 +16,7 @@ export interface RelayedJob {
   readonly isLost: boolean;
   /** It was sent to a worker. */
   confirm(): void;
-  /** See `JobSource.giveBack`. */
+  /** It has reached no worker, and returns to its queue without using an attempt. */
   giveBack(): void;
 }
 

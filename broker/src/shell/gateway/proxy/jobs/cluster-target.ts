@@ -1,4 +1,8 @@
-/** A cluster as the target of a credit pool: one offer of one kind of demand, and how the cluster responds to it. */
+/**
+ * Adapts one cluster to the credit pool of a proxy, for one kind of jobs. It keeps the *offer* through which the cluster gets credits, one
+ * for each job that it may send. A numbered *query* asks the cluster to say when it has no more jobs. The answers also measure its response
+ * time, so that a silent cluster's credits can go to the others.
+ */
 
 import type { JobDemand } from '../../../partition/replica/partition.ts';
 import { Backoff } from '../../../platform/backoff.ts';
@@ -43,9 +47,9 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
   #subscription: SourceSubscription<RelayedJob> | undefined;
   #offer: Offer | undefined;
   #unsent = { credits: 0, query: 0 };
-  /** Those that are still open. A cluster does not answer when it has used up the `credits` that it had at the query. */
+  /** The open queries. One also ends, without an answer, when the cluster has used up the `credits` that it had at the query. */
   #queries: { readonly number: number; credits: number; readonly resolve: ((found: boolean) => void) | undefined }[] = [];
-  /** The last response, or the first query after it. */
+  /** Since when a response is owed: the time of the last response, or of the first query after it. */
   #silentSinceMs = 0;
   #responseMs = 0;
   #hasDelivered = false;
@@ -106,7 +110,10 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
     return new Promise((resolve) => this.#ask(resolve));
   }
 
-  /** Sends new credits with their query, so that a foreign cluster is polled once. Asks unless a query above `after` has been sent. */
+  /**
+   * Sends the new credits together with a query, so that a polled cluster needs only one call. No query is added if one above `after` was
+   * sent.
+   */
   flush(after: number): void {
     if (this.openCredits > 0 && Math.max(this.lastAnswer, this.#queries.at(-1)?.number ?? 0) <= after && this.isUsable) this.#ask();
     const { credits, query } = this.#unsent;

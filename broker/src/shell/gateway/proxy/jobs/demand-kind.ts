@@ -1,4 +1,8 @@
-/** All polls and streams of a proxy that ask for the same jobs. They act as one worker of a credit pool whose targets are the clusters. */
+/**
+ * Combines all polls and streams of a proxy that ask for the same jobs. Their summed credits (one for each job that they can take) go to a
+ * credit pool, which divides them among the clusters. Arriving jobs are divided among the waiters by their load. A *probe* finds out
+ * whether any cluster has a job right now, for a poll that does not wait.
+ */
 
 import { type Candidate, divideJobs } from '../../../partition/replica/jobs/divide-jobs.ts';
 import type { JobDemand } from '../../../partition/replica/partition.ts';
@@ -9,7 +13,7 @@ import type { Member } from '../../service/jobs/credit-pool/member.ts';
 import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
 import { ANSWER_TIMEOUT_MS_MAX, ClusterTarget, type DemandParts, type TargetHost } from './cluster-target.ts';
 
-/** A message to a cluster costs more than a call of a partition, and workers pause for up to a second between two polls. */
+/** Unused credits stay with a cluster for a while: a message to it is costly, and workers pause for up to a second between two polls. */
 const TUNING: PoolTuning = {
   lingerMs: 50,
   idleLingerMs: 1_000,
@@ -29,7 +33,7 @@ interface Waiter {
   deliveries: number;
 }
 
-/** What a worker without a pool holds is not known here, so it counts as idle. */
+/** A worker that does not report its slots counts as idle. */
 function candidateOf(waiter: Waiter, turn: number): Candidate<Waiter> {
   const { held, free } = waiter.subscription.slots ?? { held: 0, free: waiter.credits };
   const slots = Math.max(1, held + free);
@@ -42,13 +46,13 @@ export class DemandKind {
   readonly #pool: CreditPool<ClusterTarget>;
   readonly #member: Member<ClusterTarget>;
   readonly #open = new Set<Waiter>();
-  /** Those with credits. The one that was served last is the last. */
+  /** The waiters with credits, least recently served first. */
   readonly #waiters = new Set<Waiter>();
-  /** Looks whether a call of `firstDelivery` can end. */
+  /** For each open probe, a function that ends it if the clusters have answered. */
   readonly #probes = new Set<(nowMs: number) => void>();
   #credits = 0;
   #queries = 0;
-  /** Answers up to this query are too old for the latest probe. */
+  /** Queries to the clusters are numbered. Answers up to this number are too old for the latest probe. */
   #outdated = 0;
 
   /** `beforeProbe` is called before the clusters are asked whether they have any job. */
@@ -99,7 +103,9 @@ export class DemandKind {
     };
   }
 
-  /** Gives back what it holds, unless somebody waits for jobs. A cluster whose answer is overdue keeps its offer. */
+  /**
+   * Withdraws the credits from the clusters and gives undelivered jobs back, unless a worker waits. An overdue cluster keeps its credits.
+   */
   release(): void {
     if (this.#credits > 0) return;
     for (const lane of this.#member.lanes) if (lane.source.isUsable || lane.hasParked) void lane.withdraw();
@@ -138,7 +144,10 @@ export class DemandKind {
     return true;
   }
 
-  /** Ends when each cluster has said that it has no more jobs. A waiter without jobs may have just created one, so it asks anew. */
+  /**
+   * Ends when each cluster has said that it has no more jobs. A waiter that has got none may just have created one, so earlier answers do
+   * not count for it.
+   */
   #probe(waiter: Waiter): Promise<boolean> {
     if (waiter.credits === 0) return Promise.resolve(false);
     const { deliveries } = waiter;

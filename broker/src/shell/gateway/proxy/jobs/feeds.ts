@@ -1,4 +1,8 @@
-/** Gets the jobs of one of our clusters. Each caller has a stream of its own, so that the cluster applies its rules. */
+/**
+ * Gets the jobs of one of our clusters for a proxy, over a bidirectional stream (a *feed*). The proxy opens an *offer* for each kind of
+ * jobs and grants it credits. It confirms or returns each job by its number. Each caller has a stream of its own, so that the cluster
+ * applies that caller's access rules.
+ */
 
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../../core/protocol/status.ts';
@@ -29,7 +33,7 @@ export class Feeds implements ClusterJobs {
   readonly #cluster: FedCluster;
   readonly #timers: Timers;
   readonly #current = new Map<string, Feed>();
-  /** Also those that take no more offers. */
+  /** All open streams, including those that take no more offers. */
   readonly #open = new Set<Feed>();
 
   constructor(cluster: FedCluster, timers: Timers) {
@@ -143,7 +147,9 @@ class Feed {
     return this.#next;
   }
 
-  /** The same, but it leaves first. Jobs must be on their way back before the stream of another caller asks for them. */
+  /**
+   * The same, but the request leaves before those commands: returned jobs must be on their way back before another stream asks for them.
+   */
   #now(): FeedRequest {
     if (this.#due !== 'now') queueMicrotask(this.#flushDue);
     this.#due = 'now';
@@ -191,7 +197,7 @@ class Feed {
       this.#heldJobs++;
       if (jobs[index + 1]?.offer === offer) continue;
       const listener = this.#listeners.get(offer);
-      // The cluster may have taken them back with the offer. Then it ignores their numbers.
+      // The offer has ended, so the jobs go back. If the cluster has taken them back already, it ignores their numbers.
       if (listener === undefined) for (const job of batch) job.giveBack();
       else listener.jobs(batch);
       batch = [];

@@ -1,4 +1,7 @@
-/** All clusters of a proxy as one source of jobs. Draining clusters are served like active ones. */
+/**
+ * Presents all clusters of a proxy as one source of jobs. Workers that ask for exactly the same jobs form one *kind* of demand, and share
+ * their credits at the clusters. Draining clusters are served like active ones.
+ */
 import { ActivatedJob } from '@millrace/proto/gateway';
 import type { JobDemand } from '../../../partition/replica/partition.ts';
 import type { Cancel } from '../../../platform/timers.ts';
@@ -46,7 +49,7 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
     if (known !== undefined) return known.open(subscription);
     if (this.#kindCount >= this.#kindCountMax) this.#forgetUnused();
     const siblings = this.#kinds.get(selection.type) ?? new Map<string, DemandKind>();
-    // Jobs that lie unused with another kind would be missed by a poll that does not wait.
+    // Before a poll that does not wait, the other kinds of this job type release their undelivered jobs, which it would otherwise miss.
     const kind = new DemandKind(selection, this.#parts, () => {
       for (const sibling of siblings.values()) sibling.release();
     });
@@ -79,8 +82,8 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
   }
 
   /**
-   * Ends the offers that no worker waits behind. Call it before incidents are resolved: such an offer may ask for all variables,
-   * and a job that is too large for it would get its incident again.
+   * Withdraws the credits that clusters still hold for workers that no longer wait. Call it before incidents are resolved: such a leftover
+   * demand may ask for all variables, and a job that is too large for it would get its incident again.
    */
   endIdleOffers(): void {
     for (const siblings of this.#kinds.values()) for (const kind of siblings.values()) kind.release();

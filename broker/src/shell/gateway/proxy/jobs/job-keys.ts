@@ -1,4 +1,7 @@
-/** Gives encoded jobs the definition keys of the fleet. Their variables are never parsed. */
+/**
+ * Rewrites the definition keys in an encoded job from those of its cluster to those that the clients of the fleet see. The job's variables
+ * are never parsed.
+ */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { ActivatedJob } from '@millrace/proto/gateway';
 import { withLinksOf } from '../../../../core/protocol/header-keys.ts';
@@ -29,7 +32,7 @@ export function withFleetKeys({ job, definitionKey, formKey }: FeedJob, keys: Pi
     const field = new BinaryWriter().tag(DEFINITION_KEY_FIELD, WireType.Varint).int64(processDefinitionKey).finish();
     last = { key: processDefinitionKey, field };
   }
-  // Of a field that occurs twice, protobuf takes the last one.
+  // The new key is simply appended: of a field that occurs twice, protobuf takes the last one.
   return Buffer.concat([job, last.field]);
 }
 

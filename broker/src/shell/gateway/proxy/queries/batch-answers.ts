@@ -1,4 +1,7 @@
-/** Shows the parts of a batch operation as one operation: in searches of operations, of their items, and of their instances. */
+/**
+ * A batch operation that spans clusters is stored as one *part* in each, and clients know it by the key of its first part. This shows the
+ * parts as one operation: in searches of operations, of their items, and of their instances.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnswerSource, Gathered } from '../../../downstream/read-model/answer-source.ts';
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
@@ -68,7 +71,7 @@ export class BatchAnswers implements AnswerSource {
       clusterOfKey(key) === clusterId
         ? key
         : operations.get(key)?.find((part) => clusterOfKey(part.batchOperationKey) === clusterId)?.batchOperationKey;
-    // This statistic reads only the counter of the key, which another operation may have in a cluster without a part.
+    // This statistic ignores the cluster id in the key. A cluster without a part is not asked, as it could answer for another operation.
     const only = query.kind === 'statistics' && query.name === 'retries' ? keys[0] : undefined;
     const absent = only === undefined ? [] : absentClusters(only, operations.get(only) ?? [], found.unavailable);
     return await this.#source.ask(query, options, (clusterId) =>
@@ -113,7 +116,7 @@ export class BatchAnswers implements AnswerSource {
     return { ...query, search: { ...query.search, filter: whole } } as Query;
   }
 
-  /** Returns the states of the operations whose first part has another one. All parts of any other have the same. */
+  /** Returns the overall states of the operations whose first part has a different state, by key. Only these need a corrected filter. */
   async #differingStates(options: QueryOptions): Promise<ReadonlyMap<string, string> | QueryProblem> {
     const open = await findParts(this.parts, [{ state: { $neq: 'COMPLETED' }, partOf: { $exists: true } }], options);
     if (isProblem<QueryProblem>(open)) return open;

@@ -17,7 +17,7 @@ export type Part = Item<'batchOperations'>;
 const PARTS_MAX = 160_000;
 /** Keys in one filter. */
 const KEYS_PER_QUERY = 5_000;
-/** The filter `partOf` reads so many digits at the beginning of a plan. */
+/** The filter `partOf` reads this many digits at the start of a plan's JSON, so `partOf` must come first and be padded. */
 const KEY_DIGITS = 19;
 /** An operation has the first of these states that one of its parts has. */
 const PRECEDENCE: readonly BatchOperationState[] = ['ACTIVE', 'SUSPENDED', 'CREATED', 'CANCELED', 'COMPLETED'];
@@ -88,8 +88,8 @@ export function filtersOf(keys: readonly string[]): readonly Filter<'batchOperat
 }
 
 /**
- * Returns the filter for the parts that a search shows as operations: the first ones, and those whose first part is in
- * none of these clusters. They would otherwise run where nobody can see or stop them.
+ * Returns the filter for the parts that a search shows as operations: the first parts, and any part whose first part is in none of these
+ * (reachable) clusters. Such a part would otherwise run where nobody can see or stop it.
  */
 export function shownParts(clusterIds: readonly number[]): Filter<'batchOperations'> {
   const lowestKey = (id: number): string => padded(String(wireKey(partitionNumber(id, 0), 0)));
@@ -114,7 +114,7 @@ export function hasEnded(state: string): boolean {
   return state === 'COMPLETED' || state === 'CANCELED';
 }
 
-/** Returns what is true of a whole operation. One with a part that nobody can see has not completed. */
+/** Returns the state and the counts of a whole operation. One with a part in an unreachable cluster does not count as completed. */
 export function totalsOf(parts: readonly Part[], hasAbsentPart: boolean): Partial<Part> & Pick<Part, 'state'> {
   const known = PRECEDENCE.find((state) => parts.some((part) => part.state === state)) ?? 'CREATED';
   const state = hasAbsentPart && known === 'COMPLETED' ? 'ACTIVE' : known;

@@ -1,4 +1,7 @@
-/** Asks the clusters of a fleet. `MergedReadModel` merges their answers as it does those of partitions. */
+/**
+ * Sends a proxy's queries of the history to the clusters of its fleet, and collects the answers. `MergedReadModel` merges them as it does
+ * those of partitions.
+ */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -47,7 +50,8 @@ export class ClusterAnswers implements AnswerSource {
     const named = options.partitions?.map(clusterOfPartition) ?? (only === undefined ? undefined : [only]);
     const awaited = options.after?.map(({ partitionId }) => clusterOfPartition(partitionId)) ?? [];
     const doubt = await lookUpAll(this.#clusters, named ?? awaited);
-    // Otherwise the cluster that causes the doubt is asked, and the answer names it.
+    // A cluster may be missing from the proxy's list. If the query names no clusters, it goes on: the silent cluster is reported as
+    // missing.
     if (doubt !== undefined && named !== undefined) return { kind: 'unavailable', problem: doubt.problem };
     const replies = await this.#askAll((id) => ((named?.includes(id) ?? true) ? of(id) : undefined), options);
     const gathered = answersOf(replies);
@@ -90,7 +94,10 @@ export class ClusterAnswers implements AnswerSource {
     return isWhole ? replies : await scatter<ProxiedCluster, ClusterAnswer, QueryProblem>(needed(), ask);
   }
 
-  /** The home has each deployment first, and the others stand in for it. A cursor is valid only where it was made. */
+  /**
+   * Asks one cluster about deployed definitions: the home, which gets each deployment first, or else any other. A cursor is valid only in
+   * the cluster that made it.
+   */
   async #askAny(query: Query, options: QueryOptions): Promise<Gathered | QueryProblem> {
     const home = this.#clusters.home();
     const pinned = clusterOfCursor(query);

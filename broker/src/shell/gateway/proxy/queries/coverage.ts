@@ -1,4 +1,7 @@
-/** Which clusters a query needs, and which ones no answer covers. */
+/**
+ * Decides which clusters a proxy's query of the history needs, and which cannot be asked: those that are down, declared lost, or foreign
+ * (they speak only Zeebe's protocol).
+ */
 import { CLUSTERS_MAX } from '../../../../core/protocol/fleet-list.ts';
 import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -46,7 +49,10 @@ export function onlyClusterOf(query: Query): number | undefined {
   return undefined;
 }
 
-/** Fetches the newest list if it lacks one of these clusters. Resolves with a refusal if one may be in the fleet all the same. */
+/**
+ * Fetches the newest list if it lacks one of these clusters. Resolves with a refusal if one is still missing, but a silent cluster may have
+ * a newer list.
+ */
 export async function lookUpAll(clusters: Clusters, ids: readonly number[]): Promise<Refusal | undefined> {
   const unknown = [...new Set(ids)].filter((id) => id >= 0 && id < CLUSTERS_MAX && !clusters.all.some((cluster) => cluster.id === id));
   const found = await Promise.all(unknown.map((id) => clusters.lookUp(() => clusters.ofId(id))));

@@ -1,4 +1,7 @@
-/** Starts and changes batch operations that have a part in each cluster with items. See `batch-parts.ts`. */
+/**
+ * Starts and changes batch operations through a proxy. An operation is stored as one *part* in each cluster that has some of its items, and
+ * each cluster works on its part alone. Clients know the operation by the key of the first part.
+ */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -92,7 +95,10 @@ export async function changeParts(
   return refuse(status.UNAVAILABLE, `batch operation ${key} ${done}: ${failure}. Repeat the call when it is back`);
 }
 
-/** Returns the items of each cluster that has some. An operation without items is still written: a move in its source. */
+/**
+ * Returns the items of each cluster that has some. An operation without items still gets one part: in the source cluster for a move, else
+ * in any.
+ */
 async function sharesOf(
   clusters: Clusters,
   items: ChosenItems,

@@ -31,7 +31,7 @@ export class FleetFollow {
     this.#caller = caller;
   }
 
-  /** See `Repairs.follow`. */
+  /** Sends records until the request is served or the reader has gone. Resolves with the refusal that ends the stream, if any. */
   async run(): Promise<Refusal | undefined> {
     const { request, signal } = this.#call;
     const refusal = (await lookUpAll(this.#clusters, request.partitionIds.map(clusterOfPartition))) ?? this.#requestRefusal();

@@ -1,4 +1,4 @@
-/** Lists the objects of the codec that any cluster of a fleet needs. */
+/** Lists the externally stored payloads (objects) that any cluster of a fleet still refers to, so that a cleanup keeps them. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
@@ -20,7 +20,7 @@ export async function objectsOfFleet(search: ObjectSearch, clusters: Clusters, {
     if (isProblem<Refusal>(more)) return refuse(more.code, naming(cluster, more.problem));
     pages.push(more);
   }
-  // Behind the end of one cluster's page, its ids would be skipped.
+  // The merged page ends where the first incomplete page ends. Otherwise the next page would skip ids of that cluster.
   const [end] = pages.flatMap((page) => (page.hasMore ? page.ids.slice(-1) : [])).sort();
   const ids = firstObjectIds(pages.flatMap((page) => page.ids).filter((id) => end === undefined || id <= end));
   return {

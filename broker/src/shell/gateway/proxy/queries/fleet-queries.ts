@@ -1,4 +1,4 @@
-/** Queries and repairs of a proxy, which cover all its clusters. README.md in this folder says what they promise. */
+/** Builds a proxy's history and its operations on instances (`Repairs`), which span all clusters of the fleet. */
 
 import { isLinked } from '../../../../core/protocol/fleet-list.ts';
 import { partitionNumber } from '../../../../core/protocol/key.ts';

@@ -1,4 +1,7 @@
-/** Translates the definition keys in queries and answers between the fleet and one cluster. */
+/**
+ * Translates the definition keys in queries of the history and in their answers. Each cluster puts its own id into the key of a deployed
+ * definition, while the clients of a fleet see one key for it.
+ */
 
 import { partitionNumber, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isAboutDeployed } from '../../../downstream/read-model/answer-source.ts';
@@ -9,7 +12,7 @@ import { invalid } from '../../../downstream/read-model/queries/values.ts';
 import type { QueryProblem } from '../../../downstream/read-model/queries.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 
-/** Nothing has it. */
+/** A key that nothing has, for conditions that must match nothing. */
 export const NO_KEY = '0';
 const ABOVE_ALL = String(2n ** 63n - 1n);
 const KEY = /^\d{1,19}$/;
@@ -17,7 +20,10 @@ const KEY = /^\d{1,19}$/;
 type Answer = Answers[keyof Answers];
 type Translate = (key: string) => string;
 
-/** Returns a filter, or what a statistic is about, with other conditions on some fields. Its depth was checked. */
+/**
+ * Returns a filter, or the subject of a statistic, with each field's condition replaced. Its depth was checked before, so recursion is
+ * safe.
+ */
 export function withConditions(part: unknown, replaced: (name: string, condition: unknown) => unknown): unknown {
   if (Array.isArray(part)) return part.map((one) => withConditions(one, replaced));
   if (!isObject(part)) return part;
@@ -58,7 +64,7 @@ export function queryFor(query: Query, { id, definitionKeys }: Pick<ProxiedClust
   const shown = partitionOfKey(definitionKeys.toFleet(wireKey(partitionNumber(id, 1), 0)));
   const translate: Translate = (digits) => {
     const [key, partition] = [BigInt(digits), partitionOfKey(BigInt(digits))];
-    // A key of no definition stays below or above all of them.
+    // A key that is no definition key maps to one below or above all definition keys, so that comparisons keep their result.
     return partition === shown ? String(definitionKeys.toCluster(key)) : partition < shown ? NO_KEY : ABOVE_ALL;
   };
   if ((query.kind === 'get' || query.kind === 'file') && isAboutDeployed(query))
@@ -79,7 +85,7 @@ export function translateAnswers(
     }
 }
 
-/** Returns the items that an answer has whole. */
+/** Returns the items of an answer that are there in full, and not only as a position in the sort order. */
 export function itemsOf(kind: Query['kind'], answer: Answer): readonly LooseFilter[] {
   if (kind === 'file' || answer === undefined) return [];
   if (kind === 'get') return [answer as LooseFilter];

@@ -1,6 +1,12 @@
 /**
- * Routes a message, or a command with a request id or a business id. The former owners of the routing key are asked first, and
- * then its owner. See the README beside this file.
+ * Routes a message, or a command with a request id or a business id, from a proxy to a cluster. That id or correlation key is the *routing
+ * key*, and a hash assigns it an *owner* cluster. When the list of clusters changes (a new *era*), a former owner may still hold the key.
+ * So the former owners are asked first, and then the owner: no id is used twice.
+ *
+ * Each call carries a *claim*, which tells the cluster its role: `IF_HELD` (only answer a repeat or refuse a duplicate), `IF_KNOWN` (only
+ * answer a repeat), `AS_OWNER` (no former owner holds the key), `AS_OWNER_LOCKED` (but one has its *start lock*, which allows one instance
+ * per correlation key), or `IF_FREE` (take this message without an id unless it starts a process). A cluster that does not run the command
+ * answers with a *verdict*, the reason.
  */
 
 import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/claim.ts';
@@ -20,7 +26,7 @@ import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { doubtOf, lackOf, lacksBriefly, lacksDeployments, subscriptionLackOf } from './readiness.ts';
 import type { Subject } from './subject.ts';
 
-/** So often is a call routed again because a list or a cluster was out of date: once at once, then with pauses of about 1.6 s in all. */
+/** How often a call is routed again because a list or a cluster was out of date: once at once, then with pauses of about 1.6 s in all. */
 const REPEATS_MAX = 7;
 const PAUSES = { firstMs: 35, maxMs: 1_100 };
 
@@ -28,7 +34,7 @@ export interface KeyedCallParts {
   readonly clusters: Pick<Clusters, 'list' | 'all' | 'ofId' | 'pick' | 'noneAvailable' | 'refresh'>;
   readonly timers: Timers;
   readonly random: Random;
-  /** By routing key, while calls search for their first answers. Later calls wait for these, so that none overtakes. */
+  /** By routing key: the searches for an earlier answer to a repeated request. Later calls wait for them, so that none overtakes. */
   readonly searches: Map<string, Promise<unknown>>;
 }
 
@@ -78,7 +84,10 @@ export class KeyedCall<Request, Response> {
     }
   }
 
-  /** A message without an id prefers the owner of its correlation key, which keeps the order. Only the cluster knows whether it starts a process. */
+  /**
+   * Sends a message without an id, which other clusters can take, too. It prefers the owner of its correlation key, which keeps the order.
+   * If it starts a process, which only the cluster knows, it must go to the owner.
+   */
   async #sendFree(list: FleetList, attempt: number): Promise<Outcome<Response>> {
     const { routingKey } = this.#subject;
     const isSimple = routingKey !== '' && formerOwnersOf(list, routingKey).length === 0;
@@ -90,7 +99,7 @@ export class KeyedCall<Request, Response> {
       places === undefined || first?.isEarly === true ? (first ?? { result: this.#parts.clusters.noneAvailable() }) : noPlace(places);
     for (const cluster of this.#candidates(list)) {
       if (places?.includes(cluster.id) === false) continue;
-      // A correlation that meets no subscription is not confirmed, so it can try.
+      // A correlation may try a cluster that lacks subscriptions, because it fails if it meets none. A published message could be lost.
       const lack = this.#subject.kind === 'message' ? subscriptionLackOf(this.#parts.clusters, cluster) : undefined;
       if (lack !== undefined) {
         outcome = early(`cluster ${cluster.id} ${lack}, so the message could miss its instance. If that lasts, see 'millrace clusters'`);
@@ -104,7 +113,9 @@ export class KeyedCall<Request, Response> {
     return outcome;
   }
 
-  /** The first attempt may have had old reports, and the last one is for the deputy. */
+  /**
+   * Whether to wait for the owner instead of using another cluster. The first attempt may have had old reports, and the last must not wait.
+   */
   #awaitsOwner(list: FleetList, attempt: number): boolean {
     return attempt === 0 || (attempt < REPEATS_MAX && lacksBriefly(this.#parts.clusters, ownerOf(list, this.#subject.routingKey)));
   }
@@ -142,7 +153,10 @@ export class KeyedCall<Request, Response> {
     return decisiveOf(outcomes) ?? (await this.#askOwner(list, isLocked ? 'AS_OWNER_LOCKED' : 'AS_OWNER'));
   }
 
-  /** The cluster that holds the id now would take the repeat of a request that another one has answered for a new call. */
+  /**
+   * For a request id that is remembered beyond its run (`isLasting`): asks whether any cluster has answered this request before. The
+   * cluster that holds the business id now may be another one, and would take the repeat for a new call.
+   */
   async #searchFirstAnswer(list: FleetList, formers: readonly number[]): Promise<readonly Outcome<Response>[]> {
     const { searches } = this.#parts;
     const { routingKey, isLasting } = this.#subject;
@@ -169,7 +183,7 @@ export class KeyedCall<Request, Response> {
       for (const id of ids) {
         const cluster = this.#parts.clusters.ofId(id);
         if (isProblem<Refusal>(cluster)) note(id, early(cluster.problem));
-        // It would not know which of its start locks a message needs.
+        // Without all deployments, the cluster would not know which of its start locks a message needs.
         else if (this.#subject.kind !== 'creation' && cluster.health === 'up' && lacksDeployments(this.#parts.clusters, cluster))
           note(id, early(`cluster ${id} may hold the correlation key of this call, and has not received all deployments yet`));
         else this.#ask(cluster, claim).then((outcome) => note(id, outcome), reject);

@@ -1,11 +1,14 @@
-/** Judges from the reports of the clusters whether one knows enough to take a command with a routing key. */
+/**
+ * Judges from the reports of the clusters whether one of them is ready for a message or a create with an id: it must have all deployments,
+ * and for a message also the message subscriptions of the other clusters.
+ */
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import type { Subject } from './subject.ts';
 
 /** A lack of subscriptions that is younger than this may be a mere pause. Milliseconds. */
 const BRIEF_LACK_MS = 1_500;
 
-/** What a silent cluster has reported is out of date, and it cannot help. */
+/** Whether the report of a cluster counts. That of a silent or lost cluster is out of date, and it could not send what is lacking. */
 function isWitness({ health, entry }: ProxiedCluster): boolean {
   return health === 'up' && entry.state !== 'lost';
 }
@@ -20,7 +23,7 @@ export function lackOf(clusters: Pick<Clusters, 'all'>, cluster: ProxiedCluster,
   return kind === 'creation' ? undefined : subscriptionLackOf(clusters, cluster);
 }
 
-/** Nobody knows how long that lasts, so a message with any time to live could expire before its subscription arrives. */
+/** Says which subscriptions a cluster lacks, or undefined. It then gets no message, which could expire before its subscription arrives. */
 export function subscriptionLackOf(clusters: Pick<Clusters, 'all'>, cluster: ProxiedCluster): string | undefined {
   const sender = clusters.all.find((other) => isWitness(other) && other.report?.uninformedClusters.includes(cluster.id) === true);
   if (sender?.id === cluster.id)
@@ -28,7 +31,10 @@ export function subscriptionLackOf(clusters: Pick<Clusters, 'all'>, cluster: Pro
   return sender && `has not received all message subscriptions of cluster ${sender.id} yet`;
 }
 
-/** Whether a cluster has only just begun to lack subscriptions. Its messages wait for it then, because a deputy cannot keep their order. */
+/**
+ * Whether a cluster has only just begun to lack subscriptions. Its messages then wait for it, because another cluster could not keep their
+ * order.
+ */
 export function lacksBriefly({ all }: Pick<Clusters, 'all'>, clusterId: number): boolean {
   const ages = all.filter(isWitness).flatMap((other) => other.uninformedMs?.(clusterId) ?? []);
   return ages.length > 0 && Math.max(...ages) < BRIEF_LACK_MS;

@@ -1,4 +1,4 @@
-/** Reads from a request what decides about its cluster. */
+/** Reads the *routing key* of a request: the id, sequence name or correlation key whose hash decides which cluster of a fleet gets it. */
 import type { PublishMessageRequest } from '@millrace/proto/gateway';
 import type * as v1 from '@millrace/proto/v1/commands';
 import type { EnqueueJobRequest } from '@millrace/proto/v1/jobs';
@@ -19,11 +19,14 @@ export interface Subject {
   readonly routingKey: string;
   /** A message without an id. Any cluster can take it, unless it starts a process. */
   readonly isFree: boolean;
-  /** The routing key is an id or a sequence, and the call has a lasting request id. Different clusters may hold the two. */
+  /**
+   * The routing key is a run's id or sequence, and the call also has a request id that is remembered beyond the run. One cluster may have
+   * answered that request while another holds the routing key.
+   */
   readonly isLasting?: boolean;
 }
 
-/** `routingKey` is that of the command in a cluster. In a fleet, a message also has its ids. */
+/** `routingKey`: the one by which a cluster chooses the partition. For a message it is computed here, as its ids count in a fleet, too. */
 export function subjectOf<Request, Response>(rpc: CommandRpc<Request, Response>, request: Request, routingKey: string): Subject {
   const known: object = rpc;
   if (known === publishMessage) return messageSubject(request as PublishMessageRequest, '');
