@@ -1,4 +1,7 @@
-/** Implements the `Repairs` of a broker with the partitions of its cluster. */
+/**
+ * Implements `Repairs` for a broker, on the partitions of its cluster: batch operations, deletion and erasure of history, reading records,
+ * and locating moved instances. A proxy has its own implementation over clusters.
+ */
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -20,7 +23,7 @@ import { type Refusal, refuse } from './requests/refusal.ts';
 import { latestPosition } from './routing/latest-position.ts';
 import { type Locate, locateInCluster, locateInFleet } from './routing/moved-keys.ts';
 
-/** Returns the repairs of a member of one cluster. Its context is asked for later, because they are part of it. */
+/** The context is passed as a function, because the result becomes a part of that context. */
 export function clusterRepairs(context: () => GatewayContext): Repairs {
   return {
     async processedPosition(key) {
@@ -31,7 +34,7 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
     async refreshPartitions() {
       const { router } = context();
       const deployment = router.deployment();
-      // A leader that does not answer fails the query for its position.
+      // A failure is ignored here: a leader that does not answer will also fail the caller's query for its position.
       const told = isProblem(deployment) ? undefined : await deployment.leaderStatus?.().catch(() => undefined);
       if ((told?.partitionCount ?? 0) <= router.all.length) return undefined;
       return refuse(status.UNAVAILABLE, `the gateway is not yet aware of all ${told?.partitionCount} partitions: repeat the call`, {

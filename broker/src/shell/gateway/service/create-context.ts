@@ -47,7 +47,7 @@ export interface ContextOptions {
   readonly fleet?: GatewayContext['fleet'];
   readonly postRefresh?: GatewayContext['postRefresh'];
   readonly link?: GatewayContext['link'];
-  /** See {@link GatewayContext.readModel}. */
+  /** The history of instances, if the broker keeps one. */
   readonly readModel?: GatewayContext['readModel'];
   readonly outcomeInLog?: GatewayContext['outcomeInLog'];
   /** Default {@link COMMAND_TIMEOUT_MS}. */
@@ -56,7 +56,7 @@ export interface ContextOptions {
   readonly shutdownGraceMs?: number;
 }
 
-/** Returns what all operations work with. `shuttingDown`: see {@link GatewayContext.shuttingDown}. */
+/** Returns what all operations work with. `shuttingDown` must abort when the gateway begins to shut down. */
 export function createGatewayContext(options: ContextOptions, shuttingDown: AbortSignal): GatewayContext {
   const context: GatewayContext = {
     submit: (rpc, request, caller, index) => new PartitionSubmission(rpc, context, request, caller, index).start(),

@@ -37,7 +37,7 @@ export async function advanceWhenIdle(
     return refuse(status.FAILED_PRECONDITION, 'only a single broker knows whether its workers are idle: leave out when_idle');
   if (timeoutMs < 0 || timeoutMs > TIMEOUT_MS_MAX)
     return refuse(status.INVALID_ARGUMENT, `when_idle.timeout_ms is ${timeoutMs}: use 0 to ${TIMEOUT_MS_MAX}`);
-  // The plain move has the refusals for these.
+  // These requests are invalid, and the plain move refuses them with the right message.
   if (context.clockControl === undefined || byMs < 0 || context.clock.nowMs() + byMs > CLOCK_MS_MAX) return await move(byMs);
   const watch = new IdleWatch(advance, context);
   let moved: AdvanceClockResponse | undefined;
@@ -95,7 +95,7 @@ class IdleWatch {
     return this.#context.router.all.flatMap((partition) => partition.activity?.() ?? []);
   }
 
-  /** It looks at all partitions in one turn of the event loop, so no work slips through between two of them. */
+  /** Says why the broker is not idle. It looks at all partitions in one turn of the event loop, so no work slips through between two. */
   *#reasons(): Iterable<string> {
     const activities = this.#activities();
     for (const { inbox, processedPosition, lastPosition } of this.#context.router.all.map((partition) => partition.status()))

@@ -5,7 +5,10 @@ import { status } from '../../../../core/protocol/status.ts';
 import type { GatewayContext } from '../context/gateway-context.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 
-/** Times are milliseconds since 1970. Partitions have the numbers that are in keys. */
+/**
+ * The result of a backup. A *base* is a full copy of one partition in the archive, the continuous backup. Times are milliseconds since
+ * 1970. Partitions have the numbers that are in keys.
+ */
 export interface TakenBackup {
   readonly timeMs: bigint;
   readonly bases: { readonly partitionId: number; readonly position: bigint; readonly bytes: bigint }[];

@@ -15,14 +15,14 @@ import { type ClusterState, clusterState } from './cluster-state.ts';
 import { type PlacedPartition, planReplicas, type ReplicaStep } from './replica-plan.ts';
 import { addReplica, removeReplica } from './replicas.ts';
 
-/** Waits for one change. Each takes up to a minute and goes on where the last one has ended. */
+/** How often one change is waited for. Each wait takes up to a minute, and the change goes on between them. */
 const WAITS_MAX = 20;
 /**
- * Plans of one call. The first can be outdated: a change of an interrupted call may still go on, and the brokers learn
- * of each other's replicas a moment late.
+ * Most plans that one call makes. The first can be outdated: a change of an interrupted call may still go on, and the brokers learn of each
+ * other's replicas a moment late.
  */
 const PLANS_MAX = 5;
-/** Polls until every partition has a leader. One may be handing over its partition. */
+/** Most polls until every partition has a leader. A leader may just be handing over. */
 const LEADER_POLLS_MAX = 5;
 /** Pause before the next plan or poll, in milliseconds. */
 const PAUSE_MS = 1_000;
@@ -120,7 +120,7 @@ function planOf(state: ClusterState, replicas: number, without: readonly number[
       status.INVALID_ARGUMENT,
       `${replicas} replicas of a partition need as many brokers, and ${usable.length} are there: ${remedyFor(brokers)}`,
     );
-  // The last ones may still be added. They get their replicas by that.
+  // Partitions beyond the count are still being added, which gives them their replicas.
   return planReplicas(
     placesOf(brokers).slice(0, state.partitionCount),
     usable.map(({ nodeId, location = NO_LOCATION }) => ({ nodeId, ...location })),

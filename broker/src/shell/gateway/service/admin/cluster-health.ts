@@ -58,7 +58,7 @@ function missingLeaders(member: Member): readonly HealthComponent[] {
   }));
 }
 
-/** The broker is not ready for work that is lost when an operator ends this. */
+/** A broker that is one of two leaders of a partition is not ready, because its work may be lost when an operator resolves the conflict. */
 function doubleLeaders(member: Member): readonly HealthComponent[] {
   return member.replicas.ids.flatMap((id) => {
     const reason = member.rivalProblem(id);
@@ -66,7 +66,7 @@ function doubleLeaders(member: Member): readonly HealthComponent[] {
   });
 }
 
-/** Such a partition works, and may stop when one more broker fails. */
+/** Reports partitions with too few working replicas. Such a partition works, but may stop when one more broker fails. */
 function missingReplicas(member: Member, cluster: LocalClusterView, brokers: readonly BrokerView[]): readonly HealthComponent[] {
   const lacking = underReplicated(brokers, cluster.replicationFactor);
   const isDown = isBrokerDown(brokers, cluster.clusterSize);

@@ -1,4 +1,4 @@
-/** Ends a rolling upgrade: raises the feature level when all members are present and support it. */
+/** Ends a rolling upgrade: raises the feature level, which allows new records and formats, when all members are present and support it. */
 import type { FinalizeUpgradeRequest, FinalizeUpgradeResponse } from '@millrace/proto/v1/admin';
 import { rangeText } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -41,7 +41,7 @@ export async function finalizeUpgrade(
   const answer = await submitCommand(raise, level, context, requester);
   if (isProblem(answer)) return answer as Refusal;
   upgrade.learn(level);
-  // That answer does not wait for a partition that is late, which would go on refusing the new features.
+  // Partition 1 does not wait for the others, and a late one would go on refusing the new features. So each confirms the level.
   const [failed] = (await submitAll(confirm, level, context)).failures;
   if (failed === undefined) return { previousLevel, level };
   const { code, problem } = failed.failure;

@@ -1,6 +1,9 @@
-/** What an operator accepts with the commands that can lose work, or do it twice. */
+/**
+ * The warnings for fleet commands that can lose work or do it twice: declaring a cluster lost, forcing a new *home* (the cluster that takes
+ * deployments and fires timer start events), leaving a fleet, and adding a *foreign* cluster (one that speaks only Zeebe's protocol).
+ */
 
-/** As the client lists it. */
+/** A cluster as the client library lists it. */
 interface FleetCluster {
   readonly clusterId: number;
   readonly reachable: boolean | undefined;

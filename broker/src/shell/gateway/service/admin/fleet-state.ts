@@ -1,4 +1,4 @@
-/** The clusters of a fleet as the REST API and the page have them. `FleetState` of the client explains the members. */
+/** The JSON form of a fleet's clusters, for the REST API and the web page. It mirrors `FleetState` of the TypeScript client. */
 
 export interface FleetJson {
   readonly fromProxy: boolean;

@@ -1,4 +1,7 @@
-/** Says what a change of the list can lose or repeat, to callers that had no command line to ask them first. */
+/**
+ * Adds to the response of a risky change of a fleet what work it can lose or repeat. The command line asks first, but API callers see only
+ * this.
+ */
 import type { AddClusterRequest, AddClusterResponse, ClusterList, ForceHomeRequest } from '@millrace/proto/v1/fleet';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Logger } from '../../../platform/logger.ts';

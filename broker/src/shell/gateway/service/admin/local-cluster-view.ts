@@ -14,7 +14,9 @@ import { countBrokers, wantedReplicas } from './wanted-replicas.ts';
 
 /** Longest wait of a probe or a scrape for other brokers, in milliseconds. Probes give up after a second by default. */
 const PROBE_WAIT_MS_MAX = 250;
-/** The leader of partition 1 asks all others, and the history. Milliseconds. */
+/**
+ * Time-out of a request about a removal of partitions. The leader of partition 1 asks all others, and the history, for it. Milliseconds.
+ */
 const REMOVAL_ANSWER_MS_MAX = 15_000;
 
 /** The options that this member was started with. The names are those of `Config`. */

@@ -1,4 +1,7 @@
-/** Ends the pause that a cluster is in after a restore, and makes its timeline the one that counts in the archive. */
+/**
+ * Ends the pause that a cluster is in after a restore. It first records in the archive (the continuous backup) that this cluster replaces
+ * the one that the backup came from.
+ */
 import type { ResumeClusterResponse } from '@millrace/proto/v1/admin';
 import { status } from '../../../../core/protocol/status.ts';
 import { timeline } from '../../../../core/protocol/values/timeline.ts';

@@ -21,7 +21,7 @@ export function wantedReplicas(brokers: readonly PlacedReplicas[], configured: n
   const partitionsWith = new Map<number, number>();
   const living = countReplicas(brokers.filter(({ alive }) => alive !== false));
   for (const [id, voters] of countReplicas(brokers)) {
-    // An even number is no better than one less. With a dead voter, it is left from a replacement that has not ended.
+    // An even number tolerates no more failures than one less. With a dead voter among them, it is left from an unfinished replacement.
     const count = voters % 2 === 0 && living.get(id) !== voters ? voters - 1 : voters;
     partitionsWith.set(count, (partitionsWith.get(count) ?? 0) + 1);
   }
@@ -37,8 +37,8 @@ export function underReplicated(brokers: readonly PlacedReplicas[], wanted: numb
 }
 
 /**
- * Returns the number of brokers in the cluster. `--cluster-size` differs from broker to broker after some were added or
- * removed. So it counts only while replicas are missing, which brokers may have that are not known here.
+ * Returns the number of brokers in the cluster. `--cluster-size` differs from broker to broker after some were added or removed. So that
+ * flag counts only while replicas are missing, because they may be on brokers that this member does not know.
  */
 export function countBrokers(
   brokers: readonly PlacedReplicas[],

@@ -1,4 +1,7 @@
-/** Names who administers. Backups, promotions and changes of replicas are no commands, so the log of records cannot. */
+/**
+ * Logs who has used an administrative operation. Backups, promotions and changes of replicas are no commands, so no record names their
+ * caller.
+ */
 import type { Logger } from '../../../platform/logger.ts';
 import type { Operation } from '../operations/operations.ts';
 import type { Caller } from './caller.ts';

@@ -1,4 +1,4 @@
-/** A caller who is known. This is the only place that decides who may do what. */
+/** An authenticated caller and the access rules that apply to them. This is the only place that decides who may do what. */
 
 import { status } from '../../../../core/protocol/status.ts';
 import type { VisiblePart } from '../../../downstream/read-model/queries.ts';
@@ -26,7 +26,9 @@ export interface Grant {
   readonly limits: readonly VisiblePart[] | undefined;
   /** The tenants that they may use it for. Undefined: all, or the rules name processes, too; see `limits`. */
   readonly tenantIds: readonly string[] | undefined;
-  /** The name that the log keeps with the command. Jobs name their worker already, and there are too many to note each. */
+  /**
+   * The name that the log keeps with the command. Undefined for workers: jobs name their worker already, and their commands are very many.
+   */
   readonly actor: string | undefined;
 }
 
@@ -41,12 +43,12 @@ export function rulesOf<R extends { readonly who?: readonly string[] | undefined
   groups: readonly string[],
   rules: readonly R[],
 ): readonly R[] {
-  // People can choose their names at some issuers, and must not choose a group.
+  // At some issuers people choose their own names, so a name like `group:admins` must not match the rules of that group.
   const names = new Set(['*', ...(name.startsWith(GROUP) ? [] : [name]), ...groupNamesOf(groups).map((group) => GROUP + group)]);
   return rules.filter(({ who = [] }) => who.some((one) => names.has(one)));
 }
 
-/** Keeps callers and tenants to their commands a second. */
+/** Limits the commands per second of callers and tenants. */
 export interface RateCounter {
   /** Counts a command. Returns a refusal with the time to wait if its caller or its tenant is too fast. */
   spend(caller: Caller, operation: Operation, request: unknown): Refusal | undefined;
@@ -60,7 +62,7 @@ export class Caller {
   readonly proof: 'token' | 'session' | undefined;
   /** The rules that are about this caller. */
   readonly rules: readonly AccessRule[];
-  /** Undefined for a caller whom a proxy has identified, and counted. */
+  /** Undefined for a caller on whose behalf a proxy calls, because the proxy has applied the rate limits. */
   readonly rates: RateCounter | undefined;
   readonly #grants = new Map<Operation, Grant>();
 

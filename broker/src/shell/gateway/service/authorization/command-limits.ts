@@ -1,7 +1,7 @@
 /**
- * Checks the commands of callers who may change only some tenants or processes. The engine knows the tenant
- * of everything. What a command is about, the read model knows; so a caller with rules for processes may
- * change what they can find there.
+ * Checks the commands of callers whose access rules allow only some tenants or processes. The engine knows the tenant of everything, so
+ * tenant limits travel with the command. The process that a key belongs to is looked up in the history (the read model): a caller with
+ * rules for processes may change what those rules let them find there.
  */
 
 import { wireKey } from '../../../../core/protocol/key.ts';
@@ -43,7 +43,10 @@ export function limitedToTenants(command: AnyCommand, tenantIds: readonly string
   return { ...command, tenantIds };
 }
 
-/** Only its partition knows what a schedule starts or a run is, so their commands take the rules along. Undefined for other commands. */
+/**
+ * Adds the caller's rules to a command about a schedule or a run, because only its partition knows which process that concerns. Undefined
+ * for other commands.
+ */
 export function withScopes(command: AnyCommand, parts: readonly VisiblePart[]): AnyCommand | undefined {
   const hasScopes = command.valueType === 'RUN_OUTPUT' ? command.intent === 'READ' : HAS_SCOPES.has(command.valueType);
   if (!hasScopes || command.intent === 'WATCH') return undefined;
@@ -143,7 +146,7 @@ export async function refusalOfTarget(
     return refuse(status.PERMISSION_DENIED, `the rules of --access do not allow this for key ${key}, or it does not exist`);
   };
   const refusal = await refusalAfter({ partitionId: partition.number, position: BigInt(partition.status().processedPosition) });
-  // A worker may hold a job that this follower does not know yet. Only then is the leader asked.
+  // The local history may lag behind a job that a worker already holds. So a denial is checked again at the leader's latest position.
   if (refusal?.code !== status.PERMISSION_DENIED) return refusal;
   return await latestPosition(partition).then(refusalAfter, (error: Error) => refuse(status.UNAVAILABLE, error.message));
 }

@@ -8,12 +8,14 @@ import { type Caller, type RateCounter, rulesOf } from './caller.ts';
 
 /** The commands of so many milliseconds may come at once, and at least one. */
 const BURST_MS = 1_000;
-/** Most callers and tenants that are counted. Those who have rested longest are forgotten first. */
+/** Most callers and tenants that are counted. Those who have been idle longest are forgotten first. */
 const COUNTED_MAX = 100_000;
 
-/** An entry of `rates`. It has either `who` or `tenants`, and counts for each of them on its own. */
+/**
+ * An entry of `rates` in the access file. It has either `who` or `tenants`. Each caller or tenant that it matches gets the rate separately.
+ */
 export interface RateRule {
-  /** As in a rule. */
+  /** Names of callers, `group:NAME`, or `*`, as in an access rule. */
   readonly who?: readonly string[] | undefined;
   /** `*` stands for all. */
   readonly tenants?: readonly string[] | undefined;
@@ -28,7 +30,7 @@ interface OfTenant {
   readonly evaluation?: OfTenant;
 }
 
-/** Somebody who has a rate. */
+/** A caller or a tenant that has a rate limit. */
 interface Spender {
   readonly name: string;
   readonly commandsPerSecond: number;
@@ -38,9 +40,11 @@ interface Spender {
 export class CommandRates implements RateCounter {
   readonly #clock: Clock;
   readonly #rules: () => readonly RateRule[] | undefined;
-  /** When all commands of a spender are paid for, in monotonic milliseconds. */
+  /**
+   * By spender: the time at which its commands so far are paid off at its rate (the theoretical arrival time), in monotonic milliseconds.
+   */
   #paidAtMs = new Map<string, number>();
-  /** The same for those who have been quiet since the first map was full. */
+  /** The previous generation of that map. It is dropped when the current one is full again, which bounds the memory. */
   #older = new Map<string, number>();
 
   /** `rules` returns those in force. */
@@ -51,7 +55,8 @@ export class CommandRates implements RateCounter {
 
   spend(caller: Caller, operation: Operation, request: unknown): Refusal | undefined {
     const rules = this.#rules();
-    // A refused outcome would make a job run twice. Commands for all partitions must not reach only some.
+    // Work on jobs is not limited, as a refused outcome would make a job run twice. Nor are commands for all partitions, which must reach
+    // all.
     if (rules === undefined || operation.endsWork || operation.routing === 'all' || operation.permission.includes('work')) return undefined;
     if (caller.grant(operation).refusal !== undefined) return undefined;
     const spenders = spendersOf(rules, caller, tenantOf(caller, operation, request as OfTenant | undefined));
@@ -86,7 +91,7 @@ function tenantOf(caller: Caller, operation: Operation, request: OfTenant | unde
   return (limits?.some((part) => part.tenantIds?.includes(tenantId) ?? true) ?? true) && isTenantId(tenantId) ? tenantId : undefined;
 }
 
-/** The SDKs read the time from the end of the text, which also the items of a batch have. */
+/** The SDKs read the wait from the end of the message, because that is also available for the items of a batch. */
 function tooFast({ name, commandsPerSecond }: Spender, retryAfterMs: number): Refusal {
   const problem = `${name} may give ${commandsPerSecond} commands a second ('rates' of --access); retry after ${retryAfterMs} ms`;
   return refuse(status.RESOURCE_EXHAUSTED, problem, { name: 'RATE_LIMITED', retryAfterMs });

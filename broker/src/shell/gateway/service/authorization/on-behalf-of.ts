@@ -1,4 +1,4 @@
-/** A caller whom a proxy has identified, on their way to a cluster. */
+/** Passes the identity and the rights of a caller from a proxy to a cluster, in a header. The cluster then applies its own rules, too. */
 import { status } from '../../../../core/protocol/status.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { type AccessRule, Caller, rulesOf } from './caller.ts';

@@ -1,6 +1,7 @@
 /**
- * Lets one process refresh a session, and tells the others the result. A page sends several requests at once, a load balancer
- * spreads them, and an issuer that rotates refresh tokens takes a second use of one for theft (RFC 9700, section 4.14.2).
+ * Lets only one process refresh a login session, and tells the others the result. The first to post the id of a refresh has *claimed* it. A
+ * web page sends several requests at once, a load balancer spreads them, and an issuer that rotates refresh tokens treats a second use of
+ * one as theft (RFC 9700, section 4.14.2).
  */
 import type { Clock } from '../../../platform/clock.ts';
 

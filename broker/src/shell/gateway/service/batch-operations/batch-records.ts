@@ -1,4 +1,7 @@
-/** Writes down how far actions with many items are. */
+/**
+ * The commands that record a batch operation (one action on many instances or incidents) in partition 1: its creation, items, progress and
+ * state.
+ */
 
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { status } from '../../../../core/protocol/status.ts';

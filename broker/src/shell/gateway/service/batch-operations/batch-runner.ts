@@ -1,6 +1,7 @@
 /**
- * Works on actions with many items. Only the broker that leads the deployment partition does. What is to be
- * done stands in the state of that partition, so a restart or another leader goes on where the last one was.
+ * Executes batch operations, which apply one action to many instances or incidents (*items*). It works in *steps*: it submits the commands
+ * for some items, and then records their results. Only the broker that leads the deployment partition (partition 1) does so. The open items
+ * are in the state of that partition, so after a restart or a change of leader the work goes on where it stopped.
  */
 
 import type { BatchItems, BatchOperationRow, BatchOperations } from '../../../../core/engine/state/batch-operations.ts';
@@ -55,15 +56,15 @@ class Lane {
   readonly #isForMoves: boolean;
   readonly #rateLimits = new Map<number, RateLimit>();
   #pace: Pace;
-  /** Of the present step. */
+  /** The counts of the present step, to which the pace adapts. */
   #outcome = { ended: 0, hasMore: false, isCongested: false };
   readonly #parts: BatchRunnerParts;
   /**
-   * For each operation, the places of items whose command may have taken effect without being noted. Undefined
-   * while another broker leads.
+   * For each operation: the places (list indexes) of the items whose command may have taken effect without a recorded result. A refusal of
+   * their repeat need not be a failure. Undefined while another broker leads.
    */
   #uncertain: Map<number, Set<number>> | undefined;
-  /** When this broker started or last saw another one lead: only older operations can have been worked on. */
+  /** When this broker started or last saw another one lead. Only older operations can have been worked on by a former leader. */
   #notLeadingMs: number;
   /** The tenants with active operations, in the order of their next turns. */
   #turns: readonly string[] = [];
@@ -145,7 +146,7 @@ class Lane {
     return next;
   }
 
-  /** The former leader may have given the commands of one step without noting them. */
+  /** Marks the next items of older operations as uncertain: the former leader may have submitted one step without recording its results. */
   #takenOver(all: readonly Entry[]): Map<number, Set<number>> {
     const placesOf = (key: number): number[] =>
       (this.#parts.operations()?.openItems(key, this.#pace.itemsPerStepMax) ?? []).map(({ place }) => place);
@@ -182,8 +183,8 @@ class Lane {
   }
 
   /**
-   * Gives the command for one item, and returns the item with its error; an empty one means that it is done.
-   * Undefined: it is tried again, because the broker could not take it.
+   * Submits the command for one item, and returns the item with its error; an empty one means that it is done. Undefined: it is tried
+   * again, because the broker could not take it.
    */
   async #act(
     operationKey: number,

@@ -1,4 +1,4 @@
-/** The commands that an action with many items gives for each of them. */
+/** The command that a batch operation submits for each of its items (an instance or an incident), by the type of the operation. */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';

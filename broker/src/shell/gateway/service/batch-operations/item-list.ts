@@ -4,11 +4,11 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { turn } from '../../../platform/event-loop.ts';
 import type { BatchItem, ChosenItems } from '../context/batch-types.ts';
 
-/** Items that are compressed together: about a millisecond. */
+/** Items that are compressed together, which takes about a millisecond. */
 const ITEMS_PER_CHUNK = 1_000;
 
 export class ItemList implements ChosenItems {
-  /** Texts, because a buffer of zlib keeps its whole block of 16 KiB. */
+  /** The chunks are kept as strings, because a buffer from zlib would keep its whole block of 16 KiB alive. */
   readonly #chunks: string[] = [];
   #last: BatchItem[] = [];
 

@@ -1,4 +1,4 @@
-/** Finds what an action with many items is done with. */
+/** Searches the history for the items (instances or incidents) that a new batch operation is to act on. */
 import { RankedKeys } from '../../../../core/engine/state/ranked-keys.ts';
 import { counterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -17,7 +17,7 @@ export interface Choice {
   readonly instances?: Filter<'processInstances'> | undefined;
   /** Only for RESOLVE_INCIDENT, in place of instances. */
   readonly incidents?: Filter<'incidents'> | undefined;
-  /** The same: exactly these. */
+  /** Only for RESOLVE_INCIDENT: exactly these incidents. */
   readonly incidentKeys?: readonly string[] | undefined;
   /** Only so many items are wanted, so it does not matter if too many match. */
   readonly limit?: number | undefined;
@@ -77,7 +77,7 @@ async function openIncidents(
   wanted: number,
   options: QueryOptions,
 ): Promise<Items> {
-  // Two filters can find the same incident: one by a caller, and one by the instance that it called.
+  // Two filters can find the same incident: one through a parent instance, and one through the instance that it called.
   const seen = new RankedKeys<number>(Uint16Array);
   const items = new ItemList();
   const visit = (incident: Item<'incidents'>): void => {

@@ -27,7 +27,7 @@ export async function moveItem(
   const { targetClusterId: clusterId = ANY_CLUSTER, allowsSignals = false, isDryRun = false } = plan;
   const request = { processInstanceKey, clusterId, allowsSignals, mode: isDryRun ? 'CHECK' : 'MOVE' } as const;
   for (let attempt = 1; ; attempt++) {
-    // The instance would be frozen until the target returns.
+    // The move is not begun, because the instance would be frozen until the target returns.
     if (!isDryRun && isDown(gateway, clusterId)) return refuse(status.UNAVAILABLE, 'the target does not answer');
     const answer = await submitCommand(moveInstance, request, gateway, isDryRun ? {} : { actor });
     if (isProblem(answer)) return answer.code === status.NOT_FOUND ? refuse(answer.code, ENDED_BEFORE_MOVE) : answer;

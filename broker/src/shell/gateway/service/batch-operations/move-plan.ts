@@ -1,4 +1,4 @@
-/** What a batch operation that moves instances to another cluster is told, and the checks before it begins. */
+/** Checks, before it begins, the plan of a batch operation that moves process instances to another cluster of the fleet. */
 
 import { ClusterState, type ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { partitionNumber } from '../../../../core/protocol/key.ts';

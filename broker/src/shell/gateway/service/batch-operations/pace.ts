@@ -1,4 +1,7 @@
-/** How fast batch operations are worked on: as the partitions have room, and as the rate of each operation allows. */
+/**
+ * Paces batch operations. They are worked on in *steps*, each of which submits the commands for some items. The size of the steps and the
+ * pauses adapt to the load of the partitions, and a token bucket keeps each operation to its own rate.
+ */
 
 /** What became of the commands of one step. */
 export interface StepOutcome {
@@ -19,13 +22,13 @@ export interface Pace {
   adapt?(outcome: StepOutcome): void;
 }
 
-/** The instances of one step are frozen together, so it does not grow. */
+/** Moves have a fixed pace, because all instances of one step are frozen together. */
 export const MOVE_PACE: Pace = { itemsPerStep: 100, itemsPerStepMax: 100, stepMs: 50 };
 
 const ITEMS_MIN = 25;
 const ITEMS_MAX = 1_000;
 const STEP_MS_MAX = 500;
-/** The commands of clients wait behind those of a step, so it should not take longer. Milliseconds. */
+/** The commands of clients wait behind those of a step, so a step should not take longer than this. Milliseconds. */
 const STEP_MS_TARGET = 100;
 
 /** Begins at 50 items a second, and speeds up while steps are answered promptly: first the pauses shrink, then the steps grow. */
@@ -33,7 +36,7 @@ export class RepairPace implements Pace {
   readonly itemsPerStepMax = ITEMS_MAX;
   itemsPerStep = ITEMS_MIN;
   stepMs = STEP_MS_MAX;
-  /** What the disks and lines need for any step, however small. */
+  /** The shortest step so far. It estimates what disks and network need for any step, however small. */
   #shortestMs = Number.POSITIVE_INFINITY;
 
   adapt({ tookMs, ended, hasMore, isCongested }: StepOutcome): void {

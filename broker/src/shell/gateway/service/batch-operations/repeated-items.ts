@@ -1,4 +1,7 @@
-/** Finds out what became of an item whose command is refused, when an earlier one may have taken effect. */
+/**
+ * Decides whether an item of a batch operation is done when its command is refused. After a lost answer or a change of leader the command
+ * is repeated, and the refusal may only mean that the first attempt has worked.
+ */
 import { clusterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -16,7 +19,7 @@ export async function errorOfRepeat(
 ): Promise<string | undefined> {
   const isGone = code === status.NOT_FOUND;
   if (type === 'RESOLVE_INCIDENT') return isGone ? '' : problem;
-  // The engine refuses what is as it shall be already.
+  // The engine refuses an instance that is in the wanted state already.
   if (type === 'SUSPEND_PROCESS_INSTANCE' || type === 'RESUME_PROCESS_INSTANCE') return code === status.FAILED_PRECONDITION ? '' : problem;
   // The engine answers a repeated move as it did the first one, but only for some minutes.
   if (type === 'MOVE_PROCESS_INSTANCE') return problem;

@@ -27,7 +27,7 @@ export function batchScope(
   caller: Caller | undefined,
 ): ReturnType<typeof scopeOf> | Refusal {
   const scope = scopeOf(operation, caller);
-  // The same as for one instance: the other definition may belong to another process.
+  // As for a single migration, rules for some processes are not enough: the target definition may belong to another process.
   if (type === 'MIGRATE_PROCESS_INSTANCE' && scope.visible !== undefined) {
     const visible = scope.visible.filter(({ processIds }) => processIds === undefined);
     if (visible.length > 0) return { ...scope, visible };
@@ -75,7 +75,7 @@ function tenantOf(tenantIds: ReadonlySet<string>, allowed: readonly string[] | u
   return refuse(status.INVALID_ARGUMENT, 'the items belong to several tenants: choose one with the filter tenantId');
 }
 
-/** Returns the text that all are; empty if they differ. */
+/** Returns the only value in the set; empty if there are none or several. */
 function theOnly(texts: ReadonlySet<string>): string {
   const [first = '', ...others] = texts;
   return others.length === 0 ? first : '';

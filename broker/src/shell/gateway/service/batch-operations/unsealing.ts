@@ -1,4 +1,7 @@
-/** Refuses a batch operation that would replace a sealed value with a readable one. Its plan is stored before any item is tried. */
+/**
+ * Refuses a batch operation that would overwrite a sealed (encrypted) variable with a plain value. The check must come first, because the
+ * operation's plan, with that value in plain text, is stored before any item is tried.
+ */
 import { unsealingOfVariable } from '../../../../core/engine/commands/sealed-variables.ts';
 import { ENVELOPE_MEMBER } from '../../../../core/feel/envelope.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';

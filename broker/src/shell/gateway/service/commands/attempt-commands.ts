@@ -1,4 +1,7 @@
-/** The commands of millrace.v1.Attempts. */
+/**
+ * The commands of millrace.v1.Attempts, for the worker that holds a job's lease: save variables for the job's next attempt, or hand the job
+ * over.
+ */
 
 import { HandOverJobRequest, HandOverJobResponse, SaveCheckpointRequest, SaveCheckpointResponse } from '@millrace/proto/v1/attempts';
 import { isProblem } from '../../../../core/protocol/problem.ts';

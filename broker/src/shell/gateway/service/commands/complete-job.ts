@@ -11,7 +11,7 @@ import { jobCommand, type OfJob } from './job-command.ts';
 import { jobResult } from './job-result.ts';
 
 const NO_BYTES = Buffer.alloc(0);
-/** To make a reader and a buffer for no bytes takes as long as for a small message. */
+/** A codec for the empty response. The generated one would allocate a reader and a buffer, which costs as much as a small message. */
 const NO_FIELDS: Codec<CompleteJobResponse> = { write: () => NO_BYTES, read: () => ({}) };
 
 /** Checks the variables before the key, as Zeebe does. */

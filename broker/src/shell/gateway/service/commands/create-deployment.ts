@@ -22,7 +22,7 @@ export const createDeployment: CommandRpc<DeployResourceRequest, object> = {
   prepare: (request, context) => deployResource.prepare(request, context),
   codec: commandCodec(DeployResourceRequest, AS_JSON, { ...OF_DEPLOYMENT, name: 'rest.CreateDeployment' }),
   respond(record, partition, context, request, position) {
-    // It logs the warnings of the deployment.
+    // The gRPC form is called first, because it logs the warnings of the deployment.
     const response = deployResource.respond(record, partition, context, request, position);
     if (isProblem(response)) return response;
     const deployed = expectRecord(record, 'DEPLOYMENT');

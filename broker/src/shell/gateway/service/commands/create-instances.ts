@@ -31,11 +31,11 @@ import { creationValue } from './creation-value.ts';
 
 /** The name in the metrics of the call that creates many instances. */
 export const CREATE_INSTANCES_NAME = 'v1.CreateProcessInstances';
-/** Why no instance is created while `Router.areAllFull`. */
+/** The refusal while every partition is overloaded. */
 export const ALL_FULL = refuse(status.RESOURCE_EXHAUSTED, 'every partition has too much work; retry later');
 /** Most instances in one call. */
 export const ITEMS_MAX = 1000;
-/** Instances that are submitted before other work gets a turn. All of them take up to 60 ms until V8 has optimized the code. */
+/** Instances that are submitted before other work gets a turn. A full call would block for up to 60 ms until V8 has optimized the code. */
 const ITEMS_PER_TURN = 250;
 
 type Creation = CommandRpc<CreateProcessInstanceRequest, CreateProcessInstanceResponse>;
@@ -63,7 +63,7 @@ export const createItem: Creation = {
   respond: (record, partition, context) => responseOf(record, partition, context, []),
 };
 
-/** Only one instance with a business id may run, and a repeated request must meet the first one. */
+/** The id decides the partition: only one instance with a business id may run, and a repeated request must meet the first one. */
 function routingKeyOf({ instance, requestId }: CreateProcessInstanceRequest): string {
   return instance?.businessId || requestId;
 }
@@ -158,7 +158,7 @@ async function addItems<Request, Response>(
 ): Promise<void> {
   let added = 0;
   for (const item of items) {
-    // Calls that get nothing more must not wait for turns: the partitions would wait behind all of them for their own.
+    // When all partitions are full, the rest is refused at once. Yielding for each such call would delay the partitions' own turns.
     if (context.isFull()) break;
     if (added > 0 && added % ITEMS_PER_TURN === 0) await turn();
     batch.add(rpc, item);

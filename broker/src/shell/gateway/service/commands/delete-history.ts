@@ -13,7 +13,7 @@ import { operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import { operationReferenceOf } from '../requests/request-fields.ts';
 
-/** The engine has forgotten a finished instance, so whoever submits this checks the rules and the state in the history. */
+/** The engine has forgotten a finished instance, so the submitter must check the access rules and the instance's state in the history. */
 export const deleteHistory: CommandRpc<DeleteHistoryRequest, WrittenCommand> = {
   name: 'DeleteProcessInstance',
   operation: operations.deleteProcessInstance,

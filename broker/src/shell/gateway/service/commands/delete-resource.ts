@@ -10,10 +10,7 @@ import { commandCodec, OF_DEFINITIONS } from '../requests/command-codec.ts';
 import { rejected } from '../requests/refusal.ts';
 import { operationReferenceOf } from '../requests/request-fields.ts';
 
-/**
- * The deployment partition processes it. A key of another partition that exists belongs to no
- * resource.
- */
+/** The deployment partition processes it. A key of any other existing partition cannot name a resource, and gets NOT_FOUND. */
 export const deleteResource: CommandRpc<DeleteResourceRequest, DeleteResourceResponse> = {
   name: 'DeleteResource',
   operation: operations.deleteResource,

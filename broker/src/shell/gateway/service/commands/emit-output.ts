@@ -1,4 +1,4 @@
-/** The command with which a worker adds output. */
+/** EmitOutput: a worker appends items to the output stream of a running job, which clients can follow. */
 import { EmitOutputRequest, EmitOutputResponse, type EmittedOutput } from '@millrace/proto/v1/progress';
 import {
   OUTPUT_BYTES_MAX,

@@ -14,13 +14,16 @@ import { jobOptionsOf, unsetOptionsOf } from '../requests/job-options.ts';
 import { checkedVariables, durationMs } from '../requests/request-fields.ts';
 import { jobCommand, type OfJob } from './job-command.ts';
 
-/** Zeebe's request has no field for the stack trace or the definition. */
+/**
+ * The encoding of a failure between proxy and cluster. Zeebe's request has no field for the stack trace or the worker's options, so they
+ * are appended.
+ */
 const FAILURE: Message<FailJobRequest & FailureDetails> = {
   encode: (failure, writer) => FailureDetails.encode(failure, FailJobRequest.encode(failure, writer)),
   decode: (bytes) => ({ ...FailJobRequest.decode(bytes), ...FailureDetails.decode(bytes) }),
 };
 
-/** Stores the retries as they are sent, also negative ones. Only the job stream has the details. */
+/** Stores the retries as they are sent, also negative ones. Only failures that arrive on the job stream have the details. */
 export const failJob: CommandRpc<FailJobRequest & OfJob & Partial<FailureDetails>, FailJobResponse> = {
   name: 'FailJob',
   operation: operations.failJob,
@@ -41,7 +44,7 @@ export const failJob: CommandRpc<FailJobRequest & OfJob & Partial<FailureDetails
   respond: () => ({}),
 };
 
-/** A definition that `enqueue` would refuse is ignored, so that the failure still counts. */
+/** Converts the retry options of the worker's job definition. Invalid ones are ignored, so that the failure itself still counts. */
 function definedMembers(definition: DefinedOptions): Partial<Value<'JOB'>> {
   const options = jobOptionsOf({ ...definition, priority: 0 });
   if (jobOptionsProblem(options) !== undefined) return {};

@@ -1,4 +1,7 @@
-/** Reads the failed runs that the partitions keep in their state. They need no history. */
+/**
+ * Reads failed runs from the state of the partitions. A run (an enqueued job) that has failed for good is *kept* there, with its input and
+ * journal, until it expires. So it can be found and retried even without the history.
+ */
 import type { Run } from '@millrace/proto/v1/runs';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
@@ -18,33 +21,35 @@ import { BAD_TOKEN } from '../requests/refusal.ts';
 import type { Target } from './run-commands.ts';
 import { runOfView } from './run-messages.ts';
 
-/** The answers of a partition that keeps none: it is gone, or of a foreign cluster. */
+/** The status codes that mean "no failed runs here": the partition is gone, or its cluster does not support the query. */
 export const KEEPS_NONE: ReadonlySet<number> = new Set([status.NOT_FOUND, status.FAILED_PRECONDITION, status.UNIMPLEMENTED]);
-/** A part of a page token: a key whose counter is the cursor in its partition, and the last cursor that the first page has seen there. */
+/**
+ * The part of a page token for one partition: a key whose counter is the cursor, and the last cursor that the first page has seen there.
+ */
 const PLACE = /^(\d{1,19})-(\d{1,16})$/;
 
-/** A failed run with the keys that clients know. `nextKey`: it was retried, and nothing else is left of it. */
+/** A failed run with the keys that clients know. `nextKey`: the key of its retry. Nothing else is left of a retried run. */
 export interface KeptRun extends Omit<FailedRun, 'processInstanceKey' | 'nextKey' | 'options' | 'sealedUntil' | 'sealedBy'> {
   readonly key: string;
   readonly nextKey: string | undefined;
-  /** A retry of it has begun. */
+  /** A retry of it has begun, so it accepts no more messages. */
   readonly isSealed: boolean;
   readonly options: Omit<FailedRun['options'], 'runKey' | 'inSequence' | 'retryOf'>;
 }
 
 interface Found {
   readonly runs: readonly KeptRun[];
-  /** Of the next page. */
+  /** The cursor of the next page. Undefined at the end. */
   readonly cursor: number | undefined;
   readonly lastCursor: number;
 }
 
-/** Which runs the pages have. Without a member: all, the earliest failure first, without journals. */
+/** Which runs the pages have. By default all, the earliest failure first, without journals. */
 export type Walk = Partial<Pick<FailedRunsQuery, 'withJournal' | 'isBackward' | 'endedUntilMs'>>;
 
 export interface KeptPage {
   readonly runs: readonly KeptRun[];
-  /** The token of the page that begins with this run, or else behind all. Empty if nothing is left. */
+  /** The token of the page that begins with this run; without a run, of the next page. Empty if nothing is left. */
   tokenAt(run?: KeptRun): string;
 }
 
@@ -97,7 +102,7 @@ export class FailedRuns {
     this.#requester = requester;
   }
 
-  /** A run stays where it has failed when its id gets another owner, so all partitions are asked for an id. */
+  /** Finds a run by key, or the latest one with an id. A failed run stays in its partition when ids are routed anew, so all are asked. */
   async find(
     { processInstanceKey, type = '', id = '', tenantId = '' }: Target,
     withJournal = false,
@@ -136,7 +141,7 @@ export class FailedRuns {
     const request = FailedRunsQuery.fromPartial({ ...query, permission: this.#operation.permission.join() });
     const answer = await submitCommand(failedRunsAt, request, this.#context, this.#requester);
     if (isProblem<Refusal>(answer)) return KEEPS_NONE.has(answer.code) ? { runs: [], cursor: undefined, lastCursor: 0 } : answer;
-    // A command takes only the cluster's rules along, and those of a proxy may be narrower.
+    // The command was limited only by the cluster's access rules. Those of a proxy may be narrower, so they are applied here.
     const runs = answer.runs
       .map((text) => JSON.parse(text) as KeptRun)
       .filter(
@@ -146,7 +151,10 @@ export class FailedRuns {
   }
 }
 
-/** It ends with the last run of a partition that has more, because the next one of that may precede those of the others. */
+/**
+ * Merges the pages of the partitions by the time of failure. The result ends with the last run of any partition that has more, because that
+ * partition's next run may precede the remaining runs of the others.
+ */
 function merged(parts: readonly (Found & { readonly partition: number })[], sign: number): KeptPage {
   const all = parts.flatMap(({ runs }) => runs).sort((one, other) => sign * (one.endedAt - other.endedAt));
   const ends = parts.filter(({ cursor }) => cursor !== undefined).map(({ runs }) => all.findLastIndex((run) => run === runs.at(-1)) + 1);

@@ -26,7 +26,7 @@ export function jobCommand(
   intent: JobCommand['intent'],
   members: Partial<JobCommand['value']>,
 ): JobCommand | Refusal {
-  // Nearly every outcome has a token, and a spread would cost more than the rest of this function.
+  // The token is assigned in place: nearly every outcome has one, and a spread would cost more than the rest of this function.
   const value: ReturnType<typeof job.codec.copy> = job.codec.complete(members);
   if (leaseToken?.endsWith(CUT_OFF_SUFFIX)) Object.assign(value, readToken(leaseToken));
   else if (leaseToken !== undefined) value.leaseToken = leaseToken;

@@ -1,4 +1,6 @@
-/** Deploys the generated definition of a job type when a command lacks it. */
+/**
+ * An enqueued job runs as an instance of a generated one-task process. This deploys that definition when the first job of a type lacks it.
+ */
 import { jobResource, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';

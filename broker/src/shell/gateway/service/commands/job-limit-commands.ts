@@ -15,7 +15,7 @@ export const setJobLimit: CommandRpc<wire.SetJobLimitRequest, wire.SetJobLimitRe
   prepare({ limit }, { cluster }) {
     if (limit === undefined)
       return refuse(status.INVALID_ARGUMENT, "'limit' is missing: name the job type, and a concurrency, a rate or an expression");
-    // Below the level, every limit is per cluster.
+    // Below this feature level, every limit is per cluster and the flag must not be written.
     const isPerCluster = limit.perCluster === true && (cluster.upgrade?.level ?? 0) >= DIVIDED_LIMITS_LEVEL;
     return { valueType: 'JOB_LIMIT', intent: 'SET', key: -1, value: jobLimit.codec.complete({ ...limit, isPerCluster }) };
   },

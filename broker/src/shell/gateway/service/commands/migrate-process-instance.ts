@@ -32,7 +32,7 @@ export const migrateProcessInstance: CommandRpc<MigrateProcessInstanceRequest, M
         `Expected to migrate process instance to process definition but no process definition found with key '${plan.targetProcessDefinitionKey}'`,
       );
     const key = counterOfKey(request.processInstanceKey);
-    // Zeebe's clients ask for no check, and migrate as on Zeebe.
+    // The checks need feature level 6, and must be asked for. So Zeebe's clients migrate without them, as on Zeebe.
     const canCheck = (cluster.upgrade?.level ?? 0) >= 6;
     const value = {
       processInstanceKey: key,

@@ -6,7 +6,7 @@ import { instanceMove } from '../../../../core/protocol/values/instance-move.ts'
 import { type CommandRpc, expectRecord } from '../context/command-rpc.ts';
 import { operations } from '../operations/operations.ts';
 
-/** The value type INSTANCE_MOVE explains the members. */
+/** `clusterId` and `partitionId` name the target. `allowsSignals`: move even an instance that waits for a signal, which it could miss. */
 export interface MoveRequest {
   readonly processInstanceKey: bigint;
   readonly clusterId: number;

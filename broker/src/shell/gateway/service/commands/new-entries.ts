@@ -1,4 +1,8 @@
-/** Checks the entries of a write, and gives them the form of records. */
+/**
+ * Validates the new entries that a worker writes to a job's journal (steps, sleeps, waits and calls), and converts them to their form in
+ * records. An *undo* compensates a step or call when the run is canceled or fails. A *fan-out* calls one job for each of many inputs. The
+ * *edition* is the journal's format: 2027, or 0 in journals from old releases.
+ */
 
 import type * as proto from '@millrace/proto/v1/journal';
 import { MESSAGE_NAME_LENGTH_MAX, TIME_MS_MAX } from '../../../../core/protocol/gen/bounds.ts';
@@ -44,7 +48,7 @@ export function marksRefusal({ started, failed, aborted }: proto.StepMarks): Ref
     : invalid(`a mark needs the name of a step, of 1 to ${NAME_LENGTH_MAX} characters, and its occurrence from 1`);
 }
 
-/** The reason with which a job is handed back, as the record has it. */
+/** Checks the reason with which a worker returns a job because its code does not match the journal. Empty if the job is not returned. */
 export function checkedHandBack({ handBack, entries }: proto.WriteJournalRequest): string | Refusal {
   if (handBack === undefined) return '';
   return handBack === '' || entries.length > 0
@@ -133,7 +137,7 @@ function callOf(call: proto.CallEntry): Members {
   const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
   const jobOptions = {
     ...jobOptionsOf({ ...call, ...given, priority }, call.queue),
-    // The handler of an old journal relies on its own default, the incident.
+    // A handler with a journal of format 0 relies on its own default for exhausted attempts, which is to raise an incident.
     unsetOptions: unsetOptionsOf({ ...given, endIsDefault: call.endIsDefault && call.failWhenExhausted }),
     delayMs: lengthMs(call.delayMs ?? 0n),
     atMs: dateMs(call.atMs),
@@ -168,7 +172,7 @@ function partOf({ call, total, offset, inputs: given, concurrency, digest }: pro
   return { ...members, form: 'FAN_OUT', value: '', fanOut, offset, inputs };
 }
 
-/** Like a wait, it needs no permission to start anything, and is not added to a run that is being undone. */
+/** A restart is stored as a wait: like one, it needs no permission to start anything, and is not added to a run that is being undone. */
 function restartOf({ variables }: proto.RestartEntry): Members {
   const value = checkedVariables(variables);
   return isProblem(value) ? value : { kind: 'WAIT', form: 'RESTART', value };
@@ -182,7 +186,7 @@ function limitMs(given: bigint | undefined): number {
   return given === undefined ? -1 : lengthMs(given);
 }
 
-/** A time that is over already has no length. */
+/** Negative durations count as 0. */
 function lengthMs(value: bigint): number {
   return Math.max(0, durationMs(value));
 }

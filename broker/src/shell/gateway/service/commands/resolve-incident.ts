@@ -11,7 +11,7 @@ import { commandCodec } from '../requests/command-codec.ts';
 import { rejected } from '../requests/refusal.ts';
 import { operationReferenceOf } from '../requests/request-fields.ts';
 
-/** When the job has no retries left, the status is FAILED_PRECONDITION. REST and batch operations go by that. */
+/** When the job has no retries left, the status is FAILED_PRECONDITION. REST and batch operations depend on that status. */
 export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncidentResponse> = {
   name: 'ResolveIncident',
   operation: operations.resolveIncident,

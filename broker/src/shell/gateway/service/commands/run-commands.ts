@@ -1,4 +1,7 @@
-/** The commands with which a gateway asks the engine about one run. */
+/**
+ * The commands with which a gateway reads or changes one run (an enqueued job) in the engine, by its key or by its type and id. The
+ * partition that an id hashes to may have only a reservation of the id. It then names the *holder*, the run that has the id elsewhere.
+ */
 
 import { JournalState } from '@millrace/proto/v1/journal';
 import { GetRunJournalResponse } from '@millrace/proto/v1/runs';
@@ -24,7 +27,7 @@ const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER'
 export type Target = Partial<Omit<RunCommand, 'intent'>>;
 
 const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
-  // Whoever may replace a run must be able to find it. GetRun itself needs the permission to read, and so does the input.
+  // GET needs less than the permission to read, since whoever may replace a run must find it. GetRun and the run's input do need it.
   permissionOf: ({ intent }) => (intent === 'GET' ? operations.runByKey : operations.cancelRun),
   prepare(request, context) {
     const { type, id, fromStep, requestId, isSequence, keepsId, idInSequence } = request;
@@ -53,7 +56,7 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
   authorize(command, caller) {
     const { limits } = caller.grant(operations.getRun);
     if (limits === undefined || command.valueType !== 'RUN') return command;
-    // An empty list would allow everything.
+    // The entry that matches no tenant keeps the list from being empty, which would allow everything.
     return { ...command, value: { ...command.value, readScopes: scopesOf([...limits, { tenantIds: [] }]) } };
   },
   respond(record, partition, context, _request, position) {
@@ -62,9 +65,9 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     const { key, value } = answer;
     const { view, reports } = value;
     const end = view.state === 'CANCELED' && !view.isUndoing && { endedAtMs: BigInt(answer.timestampMs) };
-    // A cluster without a history tells neither the progress nor the end.
+    // The full run is only given with a history, so that a cluster without one consistently tells neither progress nor end.
     const history = reports.areKnown && view.input !== '' ? context.readModel?.() : undefined;
-    // Programs read a run and then search for it, and a run has no position that they could pass on.
+    // Makes later searches wait for this position: programs read a run and then search for it, and have no position to pass.
     history?.revealed?.({ partitionId: partition.number, position: BigInt(position) });
     return {
       run: view.type === '' || view.state === 'COMPLETED' ? undefined : Object.assign(runOfView(partition.number, key, view), end),
@@ -109,7 +112,7 @@ export const journalByKey: CommandRpc<RunCommand, GetRunJournalResponse> = {
   },
 };
 
-/** Gives a command, and follows an id to the key that holds it. The answer has no run if the engine has none. */
+/** Submits a command, and follows an id to the run that holds it. The answer has no run if the engine has none. */
 export async function askEngine(
   intent: (typeof INTENTS)[number],
   target: Target,
@@ -118,7 +121,8 @@ export async function askEngine(
 ): Promise<RunAnswer | Refusal> {
   const give = (command: Partial<RunCommand>): Promise<RunAnswer | Refusal> =>
     submitCommand(target.id ? runById : runByKey, RunCommand.fromPartial({ ...target, ...command }), context, requester);
-  // A new input may have a secret in plain, and only the partition of the open run can keep that out of its log.
+  // A new input may contain a secret in plain text. Only the partition of the open run can keep that out of its log, so the run is found
+  // first.
   const found = target.input ? await give({ intent: 'GET', input: '' }) : undefined;
   const answer = found !== undefined && (isProblem(found) || found.run === undefined) ? found : await give({ intent });
   if (isProblem(answer)) return answer.code === status.NOT_FOUND ? { run: undefined, whole: undefined } : answer;
@@ -135,7 +139,7 @@ export async function deleteByKey(target: Target, context: ServiceContext, reque
   return isProblem<Refusal>(answer) ? answer : undefined;
 }
 
-/** Frees an id that a run holds which has ended. */
+/** Frees an id whose reservation still names a run that has ended. */
 export async function freeHolder(
   target: Target,
   { holderKey }: RunAnswer,

@@ -1,4 +1,4 @@
-/** Makes the contract's `Run` of what the engine or the history knows. */
+/** Builds the API's `Run` message (a run is an enqueued job) from the engine's view of it, or from its item in the history. */
 import { type Run, type RunProgress, RunState } from '@millrace/proto/v1/runs';
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
@@ -61,7 +61,7 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
   };
 }
 
-/** What {@link runOfView} and {@link reportsOf} give together, or {@link runOfItem} with the data. Texts are as the history keeps them. */
+/** Builds the complete run from the engine alone, equal to what {@link runOfItem} gives. Strings are cleaned as the history cleans them. */
 export function wholeRun(partition: number, key: number, view: RunView, reports: RunReports): Run {
   const { startedAt, done, total, message, endedAt, result } = reports;
   const run = runOfView(partition, key, endedAt < 0 ? view : { ...view, businessId: readableText(view.businessId) });

@@ -34,7 +34,10 @@ export const setVariables: CommandRpc<SetVariablesRequest, SetVariablesResponse>
   respond: (record, partition) => ({ key: wireKey(partition.number, record.key) }),
 };
 
-/** For batch operations, which name no scope: replaces each variable in all scopes below that have it, or else adds it. */
+/**
+ * For batch operations, which name no scope: replaces each variable in all nested scopes that have it, or else adds it. Needs feature level
+ * 6.
+ */
 export const setVariablesEverywhere: typeof setVariables = {
   ...setVariables,
   prepare(request, context) {

@@ -8,7 +8,7 @@ import { commandCodec } from '../requests/command-codec.ts';
 import { refuse } from '../requests/refusal.ts';
 import { jobCommand } from './job-command.ts';
 
-/** Allowed in every state of the job. An activated one has the priority when it waits again. */
+/** Allowed in every state of the job. For an activated job, the priority takes effect when it waits again. */
 export const updateJobPriority: CommandRpc<UpdateJobPriorityRequest, UpdateJobPriorityResponse> = {
   name: 'UpdateJobPriority',
   operation: operations.updateJobPriority,

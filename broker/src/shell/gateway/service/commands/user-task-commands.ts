@@ -102,7 +102,10 @@ function command(userTaskKey: bigint, intent: UserTaskCommand['intent'], changes
   return { valueType: 'USER_TASK', intent, key, value: { ...userTask.codec.initial, userTaskKey: key, ...changes } };
 }
 
-/** The REST API has checked whose task it is for a caller with `tasks`. That can change until the command runs, so the engine checks again. */
+/**
+ * A caller with the permission `tasks` may act only on their own tasks. The REST API has checked that, but the assignment can change before
+ * the command runs, so the engine checks again.
+ */
 function limitedToOwnTask(given: AnyCommand, { name, groups, rules }: Caller): AnyCommand {
   if (given.valueType !== 'USER_TASK' || !rules.some(({ may }) => may.includes('tasks'))) return given;
   return { ...given, value: { ...given.value, candidateUsersList: [name], candidateGroupsList: groupNamesOf(groups) } };

@@ -1,4 +1,8 @@
-/** The commands of millrace.v1.Journal and millrace.v1.FanOuts. */
+/**
+ * The commands of millrace.v1.Journal and millrace.v1.FanOuts. A worker appends the steps, sleeps, waits and calls of a handler to its
+ * job's journal, and gets the entries that have settled. It can *park* the job, which releases it until something settles. With a *stay*,
+ * it first keeps the job for a moment, in case that happens soon. A fan-out is a call of many jobs, whose outcomes are read in pages.
+ */
 
 import * as proto from '@millrace/proto/v1/journal';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
@@ -65,7 +69,7 @@ export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritte
   },
 };
 
-/** A stay must end before the gateway stops waiting. A test that moves the clock would end its lease. */
+/** A stay must end before the command times out. There is none with a controlled clock, because moving the clock would end the lease. */
 function stayMsOf({ stayMs }: proto.WriteJournalRequest, context: GatewayContext): number {
   return stayMs && context.clockControl === undefined ? Math.min(stayMs, STAY_MS_MAX, Math.floor(context.commandTimeout.delayMs / 2)) : 0;
 }
@@ -108,7 +112,7 @@ export async function writeJournal(
     const result = await submitCommand(journalCommand, request, context, requester);
     if (isProblem(result)) return result;
     const { response, lacking } = result;
-    // The stay is over, and has brought nothing.
+    // Nothing has settled during the stay, so the job is parked now.
     if (request.park && request.stayMs && response?.parked === false && response.settled.length === 0)
       return await writeJournal({ ...request, entries: [], marks: undefined, stayMs: undefined }, context, requester);
     if (response !== undefined) return response;
@@ -120,7 +124,9 @@ export async function writeJournal(
   }
 }
 
-/** A call starts an instance, so it needs the permission for that. Only the engine knows the tenant of the job. */
+/**
+ * Limits the calls in a journal to the processes that the worker may start. Allowed tenants go along, as only the engine knows the job's.
+ */
 function limitedCalls(command: AnyCommand, caller: Caller): AnyCommand | Refusal {
   const { limits } = caller.grant(operations.createProcessInstance);
   if (limits === undefined || command.valueType !== 'JOURNAL' || !command.value.entries.some(isCall)) return command;

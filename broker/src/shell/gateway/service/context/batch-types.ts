@@ -1,4 +1,7 @@
-/** Describes a batch operation to the gateway that starts or changes it: its plan, its items and its result. */
+/**
+ * Describes a batch operation (one action on many instances or incidents) to the gateway that starts or changes it: its plan, its items and
+ * its result.
+ */
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import type { Freshness, PositionToken, QueryOptions, QueryProblem, ReadModel } from '../../../downstream/read-model/queries.ts';
 
@@ -11,7 +14,7 @@ export interface MovePlan {
   readonly allowsSignals?: boolean;
   /** Nothing moves. Items complete if the source knows no obstacle. */
   readonly isDryRun?: boolean;
-  /** Afterwards the buffered messages of the source move, which must be draining. */
+  /** Afterwards the buffered messages of the source move, too. The source must be draining. */
   readonly withMessages?: boolean;
 }
 
@@ -59,13 +62,13 @@ export type BatchControl = 'CANCELED' | 'SUSPENDED' | 'ACTIVE';
 /** What an operation says about itself, besides its plan. */
 export type BatchHead = Pick<Batch, 'operationType' | 'bpmnProcessId' | 'tenantId'>;
 
-/** An operation that was started or changed, and where that was written: in one place for each cluster. */
+/** An operation that was started or changed, and the log positions of that write, one for each cluster. */
 export interface WrittenBatch {
   readonly batchOperationKey: bigint;
   readonly positions: readonly PositionToken[];
 }
 
-/** A wish to cancel, suspend or resume a batch operation. */
+/** A request to cancel, suspend or resume a batch operation. */
 export interface BatchChange {
   readonly key: bigint;
   readonly to: BatchControl;

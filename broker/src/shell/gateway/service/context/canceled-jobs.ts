@@ -1,7 +1,7 @@
 /**
- * Finds the job streams that may hold a canceled job. Nothing is noted for each job that is given out: a notice goes to
- * all streams with the job's type, worker name and tenant, and a worker ignores keys that it does not hold. So the
- * notice also reaches a worker that has moved to another gateway since it got the job.
+ * Finds the job streams that may hold a canceled job. Nothing is recorded per delivered job: a notice goes to all streams with the job's
+ * type, worker name and tenant, and a worker ignores keys that it does not hold. So the notice also reaches a worker that has moved to
+ * another gateway since it got the job.
  */
 import { wireKey } from '../../../../core/protocol/key.ts';
 import type { CanceledJob, Partition } from '../../../partition/replica/partition.ts';
@@ -26,7 +26,7 @@ export interface CancelNotice extends Omit<CanceledJob, 'key' | 'formerKeys'> {
 export type CancelFeed = (caller: Caller | undefined, announce: (jobs: readonly CancelNotice[]) => void) => Cancel;
 
 export interface CancelWatch {
-  /** Keys of jobs that were canceled a moment ago. Undefined if there are none, which is the rule. */
+  /** Keys of jobs that were canceled a moment ago. Undefined if there are none, as is usual. */
   recent(): ReadonlySet<bigint> | undefined;
   stop(): void;
 }

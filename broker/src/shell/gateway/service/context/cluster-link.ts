@@ -1,4 +1,7 @@
-/** What the operations of a broker need of the link to the other clusters of its fleet. `link/` implements it. */
+/**
+ * What the operations of a broker need of the *link*, its connection to the other clusters of its fleet. `link/` implements it. Each
+ * restore of a cluster begins a new *timeline*, and a *clone* is a broker that runs on a copy of a cluster's data.
+ */
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { Arrival } from '../../../../core/engine/fleet/move/released.ts';
 import type { PartitionReport, ReportDetails } from '../../../../core/engine/fleet/report.ts';
@@ -19,7 +22,7 @@ export interface ClusterLink {
     carry(address: LinkAddress, commands: Buffer): Promise<object | Refusal>;
     identify(nodeId: number): Promise<{ readonly processId: string } | Refusal>;
   };
-  /** Refuses the clones of other clusters. See `link/sender-check.ts`. */
+  /** Refuses commands from clones of other clusters, by asking the listed address whether the sending process is its own. */
   readonly senders: {
     notice(sender: LinkSenderId | undefined): string;
     refuse(sender: LinkSenderId | undefined): Promise<Refusal | undefined>;
@@ -43,10 +46,10 @@ export interface ClusterLink {
 
 export type Fleet = Value<'FLEET'>;
 
-/** Values by flag. See `link/shared-settings.ts`. */
+/** The flags that must be equal in all clusters of a fleet, with their values. */
 export type Settings = Readonly<Record<string, string>>;
 
-/** See `InspectMemberResponse` in `link.proto`. */
+/** What a cluster says about itself to another: its list of clusters, health, definitions and unfinished work (`InspectMemberResponse`). */
 export interface Inspection
   extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest' | 'startEvents' | 'searchedEra' | 'heldHashes'>,
     PlaceFindings {
@@ -72,14 +75,14 @@ export interface MemberCluster {
   submit(command: AnyCommand): Promise<Fleet | Refusal>;
 }
 
-/** See `Sender` in `link.proto`. */
+/** The broker process that sends a call. `processId` is random, so that a clone has another one. */
 export interface LinkSenderId {
   readonly clusterId: number;
   readonly nodeId: number;
   readonly processId: string;
 }
 
-/** Who sends commands to whom. See `CarryCommandsRequest` in `link.proto`. */
+/** The sender and the target partition of commands between clusters. The receiver refuses them unless all of it matches its list. */
 export interface LinkAddress {
   readonly fleetId: string;
   readonly fromIdentity: string;
@@ -88,7 +91,9 @@ export interface LinkAddress {
   readonly partitionId: number;
 }
 
-/** The link to one other cluster. `link-metrics.ts` describes the members. */
+/**
+ * The metrics of the link to one other cluster: counts of commands, whether it answers (`up`), and whether it lacks deployments (`behind`).
+ */
 export interface LinkStatus {
   readonly clusterId: number;
   readonly sent?: number;

@@ -1,4 +1,8 @@
-/** The shape of an operation that is one command. The files in `commands/` say what differs for each. */
+/**
+ * The type of a handler for an operation that is one command. The files in `commands/` implement it. Its `operation` is a row of the table
+ * in `operations.ts`, which says how the command is routed: by `key`, by `routingKey` (a hash of an id or correlation key), `anywhere`, to
+ * the `home` (the deployment partition or cluster), or to `all`.
+ */
 
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -14,7 +18,7 @@ type NotCarried = Exclude<FleetRouting, CarriedRouting>;
 type Keyed<Request> = { readonly keyOf: (request: Request) => bigint; readonly routingKeyOf?: undefined };
 type Unkeyed = { readonly keyOf?: undefined; readonly routingKeyOf?: undefined };
 
-/** An operation that a proxy carries, and what its routing reads from a request. */
+/** An operation that a proxy forwards to a cluster, and what its routing reads from a request. */
 type Carried<Request> =
   | ({ readonly operation: Operation<'key', 'key'> } & Keyed<Request>)
   | {
@@ -53,7 +57,7 @@ export interface CommandSteps<Request, Response> {
    * to wait, ms. With 0 or less, it is the time-out of the gateway. Undefined for other requests.
    */
   resultTimeoutOf?(request: Request): bigint | undefined;
-  /** See {@link SubmitOptions.allowance}. */
+  /** Whether the request creates a run on behalf of accepted work, which is admitted more readily than new work when space is short. */
   allowanceOf?(request: Request): SubmitOptions['allowance'];
   /** Checks the request and makes the command. Nothing was written when it returns a refusal. */
   prepare(request: Request, context: GatewayContext): AnyCommand | Refusal;

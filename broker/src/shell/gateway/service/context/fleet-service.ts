@@ -1,4 +1,6 @@
-/** The operations on the list of clusters, without a transport. `fleet.proto` describes them. */
+/**
+ * The operations on a fleet's list of clusters, without a transport. The *home* is the cluster that changes the list and takes deployments.
+ */
 import type {
   ActivateClusterRequest,
   AddClusterRequest,

@@ -41,7 +41,7 @@ export interface ServiceContext {
   readonly query: Query;
   /** Where workers get their jobs. */
   readonly jobSources: JobSources;
-  /** Where job streams hear of canceled jobs. */
+  /** Where job streams learn of canceled jobs. */
   readonly canceledJobs: CanceledJobs;
   readonly repairs: Repairs;
   readonly timers: Timers;
@@ -71,7 +71,9 @@ export interface ServiceContext {
   readonly timeZone: string;
   /** The history of instances. Rules that limit callers to some processes need it. */
   readonly readModel?: (() => ReadModel | undefined) | undefined;
-  /** Stands in for the history in results. Only the broker of the test kit has it, whose logs keep everything. */
+  /**
+   * Reads the result of an instance from the log, in place of the history. Only the test kit's broker, whose logs keep everything, has it.
+   */
   readonly outcomeInLog?: ((key: bigint) => Promise<GetResultResponse | undefined>) | undefined;
   /** Reads and changes the list of clusters. Undefined in tests. */
   readonly fleet?: FleetService | undefined;
@@ -103,7 +105,7 @@ export interface ClusterView {
   readonly clusterId: number;
   /** Made when the cluster was founded. Undefined for a single broker, and until it is known. */
   readonly identity?: string | undefined;
-  /** The name by which the stores of the codec know it: the identity, also that of a single broker, or the id of a proxy's fleet. */
+  /** The name by which external payload stores know this installation: the cluster's identity, or the id of a proxy's fleet. */
   readonly storeOwner?: string | undefined;
   readonly nodeId: number;
   readonly clusterSize: number;

@@ -1,6 +1,7 @@
 /**
- * Where polls, push streams and job streams get their jobs. In a broker each partition is a source, and in a proxy the
- * whole fleet is one.
+ * The interfaces through which polls, push streams and job streams get their jobs. In a broker each partition is a source, and in a proxy
+ * the whole fleet is one. A scheduler opens a *demand* at a source and gives it *credits*, each of which allows one job. Credits that wait
+ * at a source for future jobs are a standing *offer*.
  */
 import type { ActivatedJob as JobMessage } from '@millrace/proto/gateway';
 import type { JobDemand, JobRun, JobSubscription } from '../../../partition/replica/partition.ts';
@@ -31,7 +32,7 @@ export interface SourceSubscription<Job = LeasedJob> extends JobSelection {
   readonly isImmediate?: boolean;
 }
 
-/** How a target responds that may be far away or down. */
+/** Tells a scheduler how a target responds that may be far away or down. */
 export interface Reach {
   /** False: it gets no further credits. */
   readonly isUsable: boolean;
@@ -53,7 +54,7 @@ export interface JobTarget<Job = LeasedJob> {
 
 /** Each job that `deliver` accepts must end in {@link passedOn} or {@link giveBack}. */
 export interface JobSource<Job = LeasedJob> extends JobTarget<Job> {
-  /** See `Partition.nextJobs`. */
+  /** The waiting jobs of a type in the order of activation, in groups of equal priority and age. Undefined if the source cannot tell. */
   nextJobs?(tenantId: string, type: string): Promise<readonly JobRun[] | undefined>;
   keyOf(job: Job): bigint;
   /** Returns the job as an encoded `gateway_protocol.ActivatedJob`. */
@@ -65,22 +66,22 @@ export interface JobSource<Job = LeasedJob> extends JobTarget<Job> {
 
 /** The order of the waiting jobs of one selection over all sources, as far as it is known. */
 export interface JobOrder {
-  /** The source of the next job. Undefined if none is known, or if a source does not tell: it would never get a turn. */
+  /** The source of the next job. Undefined if none is known, or if some source does not report its order and so would never get a turn. */
   readonly next: JobTarget | undefined;
-  /** A worker will ask this source for one more job. */
+  /** Reserves the next job of this source for a worker that is about to ask for it. */
   claim(source: JobTarget): void;
   /** The source had fewer jobs than were claimed, or did not answer in time. */
   missed(source: JobTarget, why: 'empty' | 'silent'): void;
   /** Asks the sources what waits there, unless that was done a moment ago. Call it when there may be more jobs than credits. */
   look(): void;
-  /** Resolves when the source has served the credits of a demand, or has {@link missed}. */
+  /** Resolves when the source has served the credits of a demand, or counts as {@link missed}. */
   awaitClaim(source: JobSource, demand: JobDemand): Promise<void>;
 }
 
 /** The sources of a gateway. More can be added at any time. */
 export interface JobSources<Source = JobSource> {
   readonly all: readonly Source[];
-  /** The partitions behind the sources do not learn of a worker's slots, so they divide a burst by the standing offers alone. */
+  /** True if the partitions behind the sources do not know how full a worker is, and so divide a burst by the standing offers alone. */
   readonly needsWideOffers?: boolean;
   /** Says which source has the next job of a selection. Undefined: all sources are treated alike. */
   orderOf?(selection: JobSelection): JobOrder | undefined;

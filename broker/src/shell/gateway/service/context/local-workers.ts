@@ -48,7 +48,7 @@ interface Entry {
 /** What a call keeps while it asks for jobs. */
 export interface Registration {
   readonly recipient: Recipient;
-  /** `mayReturn`: the worker is expected to ask again. Further calls do nothing. */
+  /** Ends the call. `mayReturn`: the worker is expected to poll again, so it stays listed for a while. A second `end` does nothing. */
   end(mayReturn: boolean): void;
 }
 
@@ -71,7 +71,7 @@ export class LocalWorkers {
     this.deliveries = new RecentDeliveries(clock);
   }
 
-  /** A worker that polls again and again finds its entry. */
+  /** Registers a call that asks for jobs. The repeated polls of one worker share an entry. */
   register(origin: WorkerOrigin, { worker, type, tenantIds }: JobSelection, demand: WorkerDemand): Registration {
     const { protocol } = origin;
     const [name, userAgent] = [cut(worker), cut(origin.userAgent ?? '')];
@@ -87,7 +87,7 @@ export class LocalWorkers {
     return { recipient: own.recipient, end: (mayReturn) => this.#end(own, demand, mayReturn) };
   }
 
-  /** `gateways` is left to whoever asks. */
+  /** Lists the demands. The field `gateways` is empty, and is filled in by the caller. */
   subscriptions(): LocalSubscription[] {
     this.#sweep();
     const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();

@@ -64,7 +64,7 @@ export class RecentDeliveries {
     }
   }
 
-  /** The oldest first. `gateway` is left to whoever asks. */
+  /** The deliveries of a job, oldest first. The field `gateway` is empty, and is filled in by the caller. */
   of(jobKey: bigint): JobDelivery[] {
     const ring = this.#ring;
     const found: JobDelivery[] = [];

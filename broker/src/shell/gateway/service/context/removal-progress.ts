@@ -1,4 +1,7 @@
-/** Decides from the reports of all partitions how far a removal is, and what its next step waits for. */
+/**
+ * Decides from the reports of all leaders how far a removal of partitions is, and what its next step waits for. The partitions are first
+ * drained of instances and messages, then closed to clients, and then deleted.
+ */
 import { isInFleet, type RemovalReport } from '../../../../core/engine/fleet/removal-report.ts';
 import type { OpenRemoval } from '../../../../core/engine/state/partition-removal.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
@@ -20,7 +23,7 @@ export interface LeaderRemovalReport extends RemovalReport, DrainStatus {
   readonly lateReaders: readonly string[];
 }
 
-/** See `PartitionRemoval` in `partitions.proto`. Without `waits`, the next step can be taken. */
+/** The progress as operators see it. `waits` says what the next step waits for; if it is empty, the step can be taken. */
 export interface RemovalProgress extends Pick<OpenRemoval, 'partitionCount' | 'previousCount'>, Pick<DrainStatus, 'unmovable'> {
   readonly instances: number;
   readonly messages: number;
@@ -35,7 +38,7 @@ export interface RemovalOrder extends Pick<OpenRemoval, 'partitionCount' | 'drop
   readonly actor: string | undefined;
 }
 
-/** Has neither if no removal is under way. */
+/** Both fields are absent if no removal is under way. */
 export interface RemovalAnswer {
   readonly progress?: RemovalProgress;
   readonly refusal?: string;
@@ -54,7 +57,7 @@ export function progressOf(open: OpenRemoval, first: State, reports: ReadonlyMap
     ...(first.timeline.isPaused ? ["the cluster is paused after a restore: run 'millrace admin resume'"] : []),
     ...(routing === undefined ? [] : [routing]),
   ];
-  // A partition that has not received the last change reports on the one before.
+  // A partition that has not received the latest change of the removal reports on the previous one, so it does not count as blocked yet.
   const isCurrent = occupied.every(({ partitionId }) => first.distributions.oldestFor(partitionId) === undefined);
   return {
     partitionCount,

@@ -1,4 +1,7 @@
-/** What repairs need beyond queries and the commands of clients. A broker has it from its partitions, a proxy from its clusters. */
+/**
+ * The interface for operators' actions that are more than one command or query (*repairs*): batch operations, deletion and erasure of
+ * history, and reading records. A broker implements it on its partitions, and a proxy on its clusters.
+ */
 
 import type { FollowRequest, FollowResponse } from '@millrace/proto/v1/records';
 import type {
@@ -19,9 +22,12 @@ export interface Repairs {
   processedPosition(key: bigint): Promise<PositionToken | Refusal>;
   /** The partitions that queries cover, by their numbers in keys. */
   partitionNumbers(): readonly number[];
-  /** What a gateway knows may be a second old. Unless this refuses, {@link partitionNumbers} then has all that were added before the call. */
+  /**
+   * Updates the list of partitions, which may be a second old. Unless it refuses, {@link partitionNumbers} then has all that were added
+   * before.
+   */
   refreshPartitions?(): Promise<Refusal | void>;
-  /** Of a proxy that has no list of clusters yet: a walk over its partitions would find nothing. */
+  /** Refuses in a proxy that has no list of clusters yet, where a walk over all partitions would wrongly find nothing. */
   refuseWithoutList?(): Refusal | undefined;
   /** Asks all clusters what has become of keys. */
   readonly locate: Locate;
@@ -30,9 +36,9 @@ export interface Repairs {
   deleteHistory(request: DeleteHistoryRequest, requester: Requester): Promise<WrittenCommand | Refusal>;
   /** Resolves with the position of the last event of each partition that has written one. */
   eraseHistory(step: ErasureStep, requester: Requester): Promise<readonly PositionToken[] | Refusal>;
-  /** `searchedTenant`: see `InspectErasureRequest`. */
+  /** Says how far the histories are with an erasure. With `searchedTenant`, it also checks that the caller may search and erase there. */
   inspectErasure(awaited: readonly PositionToken[], requester: Requester, searchedTenant?: string): Promise<ErasureView | Refusal>;
-  /** Returns the lowest ids above `after` of the codec's objects that the state refers to. */
+  /** Returns the lowest ids above `after` of the externally stored payloads that the state refers to. */
   referencedObjects(search: ObjectSearch, requester: Requester): Promise<ObjectPage | Refusal>;
   recordsOf(instance: Item<'processInstances'>, requester: Requester, signal: AbortSignal): Promise<InstanceRecords | Refusal>;
   /** Sends records until the requested end. Resolves with a refusal if it stops earlier, unless the reader has gone. */
@@ -51,7 +57,7 @@ export interface DeleteHistoryRequest {
 
 export type ErasureView = InspectErasureResponse;
 
-/** See `EraseHistoryRequest`. */
+/** What one step of an erasure removes from the history. `rewritesHistory`: the last step, after which the database files are rewritten. */
 export interface ErasureStep {
   readonly messageKeys: readonly bigint[];
   readonly actionKeys: readonly bigint[];
@@ -75,7 +81,7 @@ export interface FollowOutput {
   close(): void;
 }
 
-/** A cluster of an earlier release sends its proxy neither of the two causes. */
+/** The records of one instance. If they are incomplete, one of the two flags says why, unless the cluster is of an earlier release. */
 export interface InstanceRecords {
   readonly isComplete: boolean;
   /** The log no longer has the first records. */

@@ -1,4 +1,4 @@
-/** How a command is given to a gateway, and how its answer comes back. `submission.ts` has its way from there. */
+/** The types with which a command is submitted to a gateway and answered. `dispatch/submission.ts` routes it from there. */
 import type { Claim } from '../../../../core/protocol/claim.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { Refusal } from '../requests/refusal.ts';
@@ -15,7 +15,7 @@ export interface Requester {
 
 /** What goes with a command to its target. */
 export interface ForwardOptions extends Requester {
-  /** What a proxy knows about the routing key of the command. */
+  /** What a proxy asserts about the command's id or correlation key, such as that no cluster which formerly owned it still holds it. */
   readonly claim?: Claim | undefined;
   /** The request as its client has encoded it. A proxy passes that on, unless a definition key in it differs in the cluster. */
   readonly requestBytes?: Buffer | undefined;
@@ -32,7 +32,7 @@ export interface CommandCaller<Response> extends ForwardOptions {
   readonly isForwarded?: boolean;
   /** Called when the command is valid, with the longest time until the answer, ms. */
   waits?(timeoutMs: number): void;
-  /** Called once for each command. `written` says where it is in the log. `index`: see {@link Submit}. */
+  /** Called once for each command. `written` says where it is in the log. `index`: its place in a batch, if any. */
   answer(result: Response | Refusal, written: WrittenCommand | undefined, index: number | undefined): void;
 }
 

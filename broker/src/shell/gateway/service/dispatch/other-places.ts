@@ -1,6 +1,10 @@
 /**
- * Passes on the correlation of a caller that is no proxy, from a cluster that is no place of its key. It makes the claims of a proxy
- * (`proxy/routing-keys/README.md`): the cluster that takes the message may be another one for each call, and knows only its own ids and locks.
+ * Forwards a message correlation that a client has sent directly to the wrong cluster of a fleet. The subscriptions of a correlation key
+ * are only in certain clusters, its *places*, one of which is its *owner*. This cluster then acts as a proxy would.
+ *
+ * Each call carries a *claim*, because a cluster knows only its own request ids and start locks (which allow one instance per key):
+ * `IF_FREE` (take it unless it starts a process), `IF_HELD` (to a former owner: only answer a repeat), or `AS_OWNER`. A cluster that does
+ * not run the command answers with a *verdict*, the reason.
  */
 import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/claim.ts';
 import type { FleetList } from '../../../../core/protocol/fleet-list.ts';
@@ -37,7 +41,7 @@ export async function askOtherPlaces<Response>(
   return outcome && { ...outcome, result: forCaller(outcome.result) };
 }
 
-/** The own cluster has neither the request id nor a start lock, or it would have answered. */
+/** Asks the former owners, and then the owner. The own cluster is skipped: with the request id or a start lock, it would have answered. */
 async function askOwners<Response>(
   list: FleetList,
   ownId: number,
@@ -63,7 +67,7 @@ function isUntouched({ result }: Outcome<unknown>): boolean {
   return isProblem<Refusal>(result) && (result.isUnwritten === true || result.reason?.name === 'NO_NEW_INSTANCES');
 }
 
-/** Clients know no verdicts. */
+/** Verdicts are internal to the fleet, so the client gets UNAVAILABLE with a remedy. */
 function forCaller<Response>(result: Response | Refusal): Response | Refusal {
   if (!isProblem<Refusal>(result)) return result;
   const verdict = verdictOf(result.reason);

@@ -1,4 +1,8 @@
-/** Partitions as the targets of a command: validation, permission, tenants, actor, redirects and late definitions. */
+/**
+ * Takes one command of a broker's gateway to a partition. It validates the request, applies the caller's access rules, and picks the
+ * partition. It then follows redirects and moved instances, fails over where any partition will do, and waits for a deployment that has not
+ * reached the partition yet.
+ */
 import { withClaim } from '../../../../core/protocol/claim.ts';
 import { clusterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { reasonOfRecord, withoutMoveRemark } from '../../../../core/protocol/legacy-texts.ts';
@@ -21,14 +25,14 @@ import { Submission } from './submission.ts';
 const LATE_REASON = 'the partition has not received the latest deployments yet: repeat the call';
 
 export class PartitionSubmission<Request, Response> extends Submission<Request, Response, Partition, GatewayContext> {
-  /** As `prepare` has made it. */
+  /** The command as `rpc.prepare` has made it, before the caller's limits are applied. */
   #prepared!: AnyCommand;
   /** Tells the partition to stop waiting for the result of an instance when the time is over. */
   #abort: AbortController | undefined;
   /** Whether any partition can process the command. */
   #isMovable = false;
   #triesLeft = 1;
-  /** Whether the command has waited for late definitions. */
+  /** Whether the command has already waited for a deployment to reach its partition. */
   #hasWaited = false;
 
   protected submit(): void {
@@ -42,7 +46,9 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     this.#sendFirst(this.context.router.ofKey(key));
   }
 
-  /** A query with an old key answers with the keys of the target, so these work here, too. */
+  /**
+   * Whether a key is of another cluster of the fleet. Clients get such keys from queries about a moved instance, so they must work here.
+   */
   protected override async isAbroad(key: bigint): Promise<boolean> {
     return (await this.context.link?.moved.others())?.some(([id]) => id === clusterOfKey(key)) === true;
   }
@@ -151,7 +157,10 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     else this.end(this.#result(partition, answer), written);
   }
 
-  /** `refused` is the answer if no other cluster can be asked. */
+  /**
+   * Forwards a correlation to the clusters of the fleet that have the subscriptions of its key. `refused` is the answer if none can be
+   * asked.
+   */
   async #toPlaces(correlation: Value<'MESSAGE_CORRELATION'>, refused: Response | Refusal, at: WrittenCommand | undefined): Promise<void> {
     const { link, cluster } = this.context;
     const list = await link?.list();
@@ -170,7 +179,10 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     this.end(outcome?.result ?? refused, outcome === undefined ? at : outcome.written);
   }
 
-  /** Keys of a partition that is gone, or of several partitions, may be former keys of one instance. */
+  /**
+   * Refuses a request that no partition has seen. If its keys are of a removed partition, or of several, the instance may have moved, so
+   * that is checked first.
+   */
   #refuseUnsent(refusal: Refusal): void {
     const { router } = this.context;
     const key = this.rpc.keyOf?.(this.request) ?? 0n;
@@ -208,13 +220,13 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     try {
       return this.rpc.respond(record, partition, this.context, this.request, answer.kind === 'record' ? answer.position : 0);
     } catch (bug) {
-      // The call fails, the process goes on.
+      // A bug in `respond` fails this call, and not the process.
       return refuse(status.INTERNAL, `internal error: the command took effect, but its response could not be written: ${String(bug)}`);
     }
   }
 }
 
-/** Of a rejection which says that the instance may have moved: the same without that remark. */
+/** If a rejection says that the instance may have moved, returns it without that remark. Otherwise undefined. */
 function withoutRemark(answer: Answer): Answer | undefined {
   if (answer.kind !== 'record' || answer.record.rejectionType !== 'NOT_FOUND') return undefined;
   const { record } = answer;

@@ -1,4 +1,6 @@
-/** Queries that operations make before they write, and the refusals of all queries. */
+/**
+ * Helpers for querying the history (the read model): refusals for failed queries, the caller's scope, and the log positions to wait for.
+ */
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';

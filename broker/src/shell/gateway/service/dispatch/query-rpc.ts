@@ -10,7 +10,7 @@ import { type Refusal, refuse } from '../requests/refusal.ts';
 import { answersOf, denialOf, gapsOf, type Replies } from '../routing/scatter.ts';
 import { submitAll } from './command-batch.ts';
 
-/** The {@link Query} of a broker. */
+/** Runs a query at a broker: asks all partitions and merges their answers. */
 export async function queryCluster<Request, Response extends object>(
   rpc: QueryRpc<Request, Response>,
   request: Request,
@@ -27,7 +27,7 @@ export async function queryCluster<Request, Response extends object>(
   return merged(rpc.operation, { answers, failures }, 'partitions', gaps) ?? refuse(status.UNAVAILABLE, 'no partition is open yet');
 }
 
-/** Makes the response of a query as its row says. Undefined: no target could be asked. */
+/** Makes the response of a query by the merge rule of its operation. Undefined: no target could be asked. */
 export function merged<Response>(
   { merge, isPartial }: Operation<'all', 'all', Merge<Response>>,
   replies: Replies<unknown, Response>,

@@ -7,7 +7,7 @@ import { type Refusal, refuse } from '../requests/refusal.ts';
 /** Streams of one gateway. A reader that does not read keeps one response in memory. */
 const READERS_MAX = 10_000;
 
-/** After these, the next try may work. */
+/** Status codes of transient failures, after which the next try may work. */
 export const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
 
 export interface Reader<Response> {
@@ -27,7 +27,10 @@ export type Streamed<Request, Response> = (
 
 const readers = new WeakMap<ServiceContext, number>();
 
-/** `transport` makes the reader. `gone` aborts when its connection ends. */
+/**
+ * Runs one stream, unless the gateway has too many. `transport.send` writes a response, and `transport.gone` aborts when the connection
+ * ends.
+ */
 export async function serveStream<Response>(
   run: (reader: Reader<Response>) => Promise<Refusal | undefined>,
   transport: { readonly gone: AbortSignal; send(response: Response, signal: AbortSignal): Promise<void> },

@@ -1,5 +1,5 @@
 /**
- * The one way of a command to its target, which is a partition in a broker and a cluster in a proxy: rate, routing, time-out,
+ * The common path of every command to its target, which is a partition in a broker and a cluster in a proxy: rate, routing, time-out,
  * fail-over, moved keys and counting. Each command is answered exactly once: with the result, a refusal or a time-out.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -16,14 +16,17 @@ import { followKeys } from '../routing/moved-keys.ts';
 
 const NONE: readonly never[] = [];
 
-/** One command on its way. A subclass knows one kind of target: how to find one for each routing, and how to send to it. */
+/**
+ * One command on its way. A subclass knows one kind of target: how to send to it, and how to find the one that issued a key, the owner of
+ * an id or correlation key, any one, the home (which takes deployments), or all.
+ */
 export abstract class Submission<Request, Response, Target, Context extends ServiceContext> implements ForwardOptions {
   protected readonly rpc: CommandRpc<Request, Response>;
   protected readonly context: Context;
   /** Its keys change when their instance has moved. */
   protected request: Request;
   protected readonly asker: CommandCaller<Response>;
-  /** See `Submit`. */
+  /** Its place in a batch, which has one time-out and is counted once. Undefined for a single command. */
   protected readonly index: number | undefined;
   #startedMs = 0;
   #cancelTimeout: Cancel | undefined;
@@ -122,7 +125,7 @@ export abstract class Submission<Request, Response, Target, Context extends Serv
     if (this.isOver) return;
     if (isProblem<Refusal>(found)) return this.end(ifUnknown ?? found, undefined);
     const request = found?.request ?? this.request;
-    // With the same keys, only a command that has met a frozen instance can get another answer.
+    // With unchanged keys, a repeat helps only if the command was written and met an instance that was frozen for a move.
     const isSame = found === undefined || (request === this.request && written === undefined);
     if (isSame && (await this.isAbroad?.(keyOf(request))) !== true) return this.end(missed, written);
     this.request = request;
@@ -130,7 +133,7 @@ export abstract class Submission<Request, Response, Target, Context extends Serv
     this.toMoved(keyOf(request));
   }
 
-  /** Whether a key is of none of these targets, and {@link toMoved} reaches its issuer. */
+  /** Whether a key is of another cluster, which none of these targets serves but {@link toMoved} can reach. */
   protected isAbroad?(key: bigint): Promise<boolean>;
   /** Sends the command with the keys that its instance has after a move. */
   protected abstract toMoved(key: bigint): void;

@@ -1,4 +1,9 @@
-/** Converts between the contract's request to enqueue a job and its records. */
+/**
+ * Validates a request to enqueue a job, and converts it to the command ENQUEUE and back. The job becomes a *run*. Its optional *id*
+ * prevents duplicates, with `ifExists` as the rule for a conflict, and runs with the same *sequence* go one at a time. A *request id* makes
+ * a repeat of the call safe. The jobs of one batch share it, and each has a *part* number. A *lasting* request id is remembered beyond its
+ * run.
+ */
 
 import { createHash } from 'node:crypto';
 import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
@@ -46,7 +51,7 @@ function partOf({ requestPart }: EnqueueJobRequest): number {
   return requestPart < PARTS_END ? requestPart % PARTS_OFFSET : requestPart;
 }
 
-/** The request id of the command. Jobs with an id go to many partitions, so each has a row of its own. */
+/** The request id that the command carries. Jobs with an id go to different partitions, so each gets a request id of its own. */
 export function commandIdOf(request: EnqueueJobRequest): string {
   const { requestId } = request;
   if (requestId === '' || businessIdOf(request) === '') return requestId;
@@ -90,7 +95,10 @@ export function checkedInput(text: string): string | Refusal {
   );
 }
 
-/** The id and the sequence choose the partition. They count, so that no answer depends on the number of partitions. */
+/**
+ * Identifies a lasting request. Id and sequence are included, because they choose the partition: no answer may depend on the number of
+ * partitions.
+ */
 function digestOf(request: EnqueueJobRequest): string {
   const { tenantId, type, id, sequence = '', requestId } = request;
   const name = JSON.stringify([tenantId || processInstanceCreation.codec.initial.tenantId, type, id, sequence, requestId, partOf(request)]);
@@ -107,7 +115,7 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
   if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
-  // The retry of a run that has ended would come after the later runs of its sequence.
+  // By default, an exhausted run in a sequence stays open with an incident. If it ended, its retry would come after the later runs.
   if (request.sequence !== undefined && request.options?.endIsDefault === true) all.failsWhenExhausted = false;
   if (request.sequence !== undefined && id !== '')
     all.inSequence = { id, idScope: scopeInSequence(processId, id), ifExists: all.ifExists, runKey: -1n };
@@ -119,9 +127,9 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
 }
 
 /**
- * Gives a client's debounce or plain AFTER the form with which an id has one pending run. Only the gateway that the client calls does
- * this, so that a forwarded job keeps the rule that was decided for it. An explicit format 0 comes from an old journal or outbox row,
- * and keeps the rule that was stored with that.
+ * Rewrites a debounce, or a plain AFTER, to the form in which an id has at most one pending run and the latest input wins. Only the gateway
+ * that the client calls does this, so that a forwarded job keeps the rule that was decided for it. A request with the explicit format
+ * (`edition`) 0 was stored by an old release, in a journal or an outbox, and keeps its old rule.
  */
 export function withLatestWinning(request: EnqueueJobRequest): EnqueueJobRequest {
   const { ifExists = IfExists.IF_EXISTS_UNSPECIFIED, debounceMs, debounceMaxMs } = request;
@@ -130,7 +138,7 @@ export function withLatestWinning(request: EnqueueJobRequest): EnqueueJobRequest
   return ifExists === IfExists.IF_EXISTS_AFTER && debounceMaxMs === undefined ? { ...request, debounceMaxMs: 0n } : request;
 }
 
-/** AFTER with a debounce. A longest wait of 0 stands for a debounce that takes no time. */
+/** Whether the request has that form: AFTER with a debounce. A `debounceMaxMs` of 0 stands for a debounce that takes no time. */
 function isLatestWinning({ ifExists, debounceMs, debounceMaxMs }: EnqueueJobRequest): boolean {
   return ifExists === IfExists.IF_EXISTS_AFTER && (debounceMs > 0n || debounceMaxMs === 0n);
 }

@@ -60,7 +60,10 @@ export const enqueueByKey = byKey(enqueueOne, operations.enqueueByKey);
 
 const FORMS = [enqueueOne, enqueueByKey] as const;
 
-/** Enqueues a job. A handler for whose job there is no room would fail and use an attempt, so its own job is given back first. */
+/**
+ * Enqueues a job. If a handler enqueues it and the broker has no room, that handler would fail and use an attempt. So the handler's own job
+ * is given back first.
+ */
 export async function enqueueJob(given: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
   const request = withLatestWinning(given);
   const result = marked(await withJobDefinition(context, request, () => submitJob(FORMS, request, request, context, requester)));
@@ -106,7 +109,10 @@ async function withDefinitions(
   return { results, positions: latestOf([...first.positions, ...second.positions]) };
 }
 
-/** Forwards the jobs whose earlier runs are elsewhere. Those of one id or sequence follow each other, and none passes one that failed. */
+/**
+ * Forwards the jobs whose id or sequence has its earlier runs in another partition. Jobs of one id or sequence are sent in order, and none
+ * is sent after one that failed.
+ */
 async function withHolders(
   first: Batch,
   items: readonly EnqueueJobRequest[],
@@ -133,9 +139,12 @@ function latestOf(tokens: readonly PositionToken[]): PositionToken[] {
   return [...new Map(ascending.map((token) => [token.partitionId, token])).values()];
 }
 
-/** A request id binds a job to one partition and cluster. With this reason, an SDK may draw another id, which leads elsewhere. */
+/**
+ * Marks a refusal that certainly wrote nothing. A request id binds a job to one partition, and with this mark an SDK may retry with a new
+ * id.
+ */
 function marked(result: EnqueueJobResponse | Refusal): EnqueueJobResponse | Refusal {
-  // The SDKs then send the job again by itself.
+  // UNAVAILABLE makes the SDKs send the job again.
   if (isReservedElsewhere(result)) return { ...result, code: status.UNAVAILABLE, reason: { name: 'NOT_WRITTEN' } };
   const isUnwritten = isProblem(result) && result.code === status.UNAVAILABLE && result.isUnwritten === true;
   return isUnwritten ? { ...result, reason: { name: 'NOT_WRITTEN' } } : result;

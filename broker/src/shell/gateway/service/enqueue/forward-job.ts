@@ -1,4 +1,9 @@
-/** Brings a job to the earlier runs of its id or sequence, which have stayed behind when the partitions or clusters changed. */
+/**
+ * Forwards a new job to the partition that has the earlier runs of its id or sequence. Ids are hashed to partitions. When partitions or
+ * clusters change, the *reservation* of an id moves to its new partition, but the runs stay. That partition then refuses with
+ * HELD_ELSEWHERE. The gateway asks it where the runs are (REFER) and sends the job there. If they have ended, it frees the reservation
+ * (FREE) and starts over.
+ */
 import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -15,9 +20,9 @@ import type { CommandCodec } from '../requests/command-codec.ts';
 import type { Refusal } from '../requests/refusal.ts';
 import { businessIdOf, commandIdOf } from './enqueue-command.ts';
 
-/** Each round but the last has met runs that had just ended. */
+/** Most rounds. A further one is needed only if the runs have ended just before the job reached them. */
 const ROUNDS_MAX = 4;
-/** For each round so far, a kept id gets so long to reach its new owner. Milliseconds. */
+/** The pause, times the number of rounds so far, in which a reservation that outlasts its run can reach its new partition. Milliseconds. */
 const HANDOVER_PAUSE_MS = 200;
 
 const TAKING_OVER: readonly (IfExists | undefined)[] = [IfExists.IF_EXISTS_REPLACE, IfExists.IF_EXISTS_AFTER];
@@ -80,7 +85,8 @@ export async function submitJob<Request>(
     const isTooOld = there.code === status.UNIMPLEMENTED || (there === referred && there.code === status.FAILED_PRECONDITION);
     const isOver = there.code === status.NOT_FOUND && !lacksJobDefinition(there);
     if (!isOver && !isTooOld && !isReservedElsewhere(there)) return there;
-    // These do not cut short the time for which an id is kept. The other rules take the id over.
+    // A debounce and the rules KEEP and FAIL respect the time for which an id stays reserved after its run. The other rules take the id
+    // over.
     const keepsId = job.debounceMs > 0n || (sequence === undefined && !TAKING_OVER.includes(job.ifExists));
     const cleared = isOver
       ? await askEngine('FREE', { ...named, otherKey, keepsId }, context, requester)

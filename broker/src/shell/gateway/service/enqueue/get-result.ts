@@ -1,4 +1,7 @@
-/** Waits for the result of a process instance. The leader of its partition knows that of a run for a moment, and the history all others. */
+/**
+ * GetResult: waits for the result of a run (an enqueued job) or a process instance. The leader of its partition remembers the result of a
+ * run for a moment, and all other results come from the history. The wait follows the instance through moves and retries.
+ */
 
 import { type GetResultRequest, type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
 import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
@@ -28,7 +31,7 @@ const MOVES_MAX = 1_000;
 const FAILURE_LENGTH_MAX = 500;
 /** Pauses after a look that has failed, or that has found nothing new. */
 const PAUSES = { firstMs: 20, maxMs: 1_000 };
-/** With these, a history says that it cannot tell. */
+/** The status codes with which the history says that it cannot tell: it is off, or has missed the end. */
 const UNKNOWN: ReadonlySet<number> = new Set([NO_HISTORY.code, status.FAILED_PRECONDITION]);
 
 const NO_RESULTS = refuse(NO_HISTORY.code, 'this broker keeps no history, which results need: use one with --read-model sqlite');
@@ -58,7 +61,7 @@ export async function getResult(
     if (explain && !isProblem<Refusal>(outcome) && outcome.state === ResultState.RESULT_STATE_RUNNING)
       return { ...outcome, explanation: await explainMissingResult(outcome.processInstanceKey, context, { caller }) };
     if (acceptsFailed || isProblem<Refusal>(outcome) || outcome.failure === undefined) return outcome;
-    // The Go SDK of 0.6.0 sends false for programs that would take the state for a cancellation.
+    // A caller without `acceptsFailed`, such as the Go SDK 0.6.0, would take the state FAILED for a cancellation, so it gets an error.
     const failure = outcome.failure.slice(0, FAILURE_LENGTH_MAX).toWellFormed();
     return refuse(status.FAILED_PRECONDITION, `Expected a result of run ${processInstanceKey}, but it has failed: ${failure}`);
   } finally {
@@ -67,7 +70,7 @@ export async function getResult(
   }
 }
 
-/** Asks for a failed run in the state if the history is off, lacks the key, or has missed the end. */
+/** Falls back on the failed runs that the partition's state keeps, if the history is off, lacks the key, or has missed the end. */
 async function orFailure(outcome: Outcome, key: bigint, context: ServiceContext, requester: Requester): Promise<Outcome> {
   const isUnknown = outcome === undefined || (isProblem<Refusal>(outcome) && UNKNOWN.has(outcome.code));
   const kept = isUnknown ? await new FailedRuns(context, operations.getResult, requester).find({ processInstanceKey: key }) : undefined;
@@ -98,7 +101,7 @@ class ResultWait {
       const outcome = await this.#present();
       const hasFailed = isProblem<Refusal>(outcome);
       if (hasFailed ? !PASSING.has(outcome.code) : outcome.state !== ResultState.RESULT_STATE_RUNNING) return outcome;
-      // A frozen instance, or a partition without a leader, ends each watch at once.
+      // The pause prevents a busy loop: an instance that is frozen for a move, or a partition without a leader, ends each watch at once.
       if (!this.#over.aborted && (hasFailed || round > 0)) await sleep(timers, backoff.nextMs());
       const refusal = hasFailed ? undefined : await outcomeNoticed(this.#context, this.#key, this.#over);
       if (refusal !== undefined && !PASSING.has(refusal.code) && refusal.code !== status.NOT_FOUND) return refusal;

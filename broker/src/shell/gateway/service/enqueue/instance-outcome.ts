@@ -78,7 +78,7 @@ class OutcomeQueries {
     return run.state === 'FAILED' ? { ...canceled, state: ResultState.RESULT_STATE_FAILED, failure: run.errorMessage ?? '' } : canceled;
   }
 
-  /** The key of a completed run that was retried has the result of the retry. */
+  /** If a completed run was retried, points to the retry, whose result then counts for the old key. */
   async #retryOf(key: bigint): Promise<Exclude<Outcome, GetResultResponse>> {
     const run = await this.#runOf(key);
     if (run === undefined) return undefined;
@@ -90,7 +90,7 @@ class OutcomeQueries {
     return this.#first('runs', { processInstanceKey: String(key) });
   }
 
-  /** The permission to operate does not show the variables of instances that others have created. */
+  /** The result of a deployed process is its variables. They need the permission to read, since others may have created the instance. */
   async #refuseUnreadable(key: bigint): Promise<Refusal | undefined> {
     if (this.#caller === undefined) return undefined;
     const reading = operations.getProcessInstance;

@@ -1,4 +1,7 @@
-/** Asks the leader of a partition whether a run goes on or has just completed. That needs neither a commit nor a query. */
+/**
+ * A fast path for results: asks the leader of a partition whether a run is still open or has just completed. That needs neither a commit
+ * nor a query of the history.
+ */
 import { GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -37,19 +40,19 @@ export const outcomeByKey: CommandRpc<WatchedInstance, GetResultResponse> = {
     const answer = expectRecord(record, 'INSTANCE_WATCH');
     if (isProblem(answer)) return answer;
     const { outcome, result } = answer.value;
-    // Programs await a result and then search for its run, and a result has no position that they could pass on.
+    // Makes later searches wait for this position: programs await a result and then search for its run, and have no position to pass.
     if (outcome !== 'UNKNOWN') context.readModel?.()?.revealed?.({ partitionId: partition.number, position: BigInt(position) });
     return { processInstanceKey, state: STATES[outcome], result };
   },
 };
 
-/** Undefined: only the history can tell. It also words all refusals, and serves clusters that do not know this command. */
+/** Undefined if the history must be asked: the leader does not know, refuses, or is of a release without this command. */
 export async function outcomeAtLeader(
   processInstanceKey: bigint,
   context: ServiceContext,
   caller: Caller | undefined,
 ): Promise<GetResultResponse | undefined> {
-  // A command takes only the cluster's rules along, and those of a proxy may be narrower.
+  // The command is limited only by the cluster's access rules. Those of a proxy may be narrower, so a limited caller uses the history.
   const isProxy = !('router' in context);
   if (isProxy && caller?.grant(operations.getResult).limits !== undefined) return undefined;
   const answer = await submitCommand(outcomeByKey, { processInstanceKey }, context, { caller });

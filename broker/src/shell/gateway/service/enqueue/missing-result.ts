@@ -13,9 +13,9 @@ import { type Operation, operations } from '../operations/operations.ts';
 import { listJobLimits } from '../queries/list-job-limits.ts';
 import type { Refusal } from '../requests/refusal.ts';
 
-/** The caller's time is over already, ms. */
+/** Longest time for an explanation, ms. It is short, because the caller's wait is over already. */
 const EXPLAIN_MS_MAX = 2_000;
-/** Explanations of one gateway that search at a time. Waits time out in masses just when a cluster is overloaded. */
+/** Most explanations of one gateway that search at a time. Many waits time out just when a cluster is overloaded. */
 const SEARCHES_MAX = 16;
 /** Characters of an error in the text. */
 const ERROR_LENGTH_MAX = 500;
@@ -84,7 +84,7 @@ class Inquiry {
     }
   }
 
-  /** Of the instance of a deployed process: its oldest job that makes no progress. */
+  /** For the instance of a deployed process: explains its oldest job that is waiting or backing off. */
   async #findJob(): Promise<void> {
     const job = await this.#first('jobs', { processInstanceKey: String(this.#key), phase: { $in: ['WAITING', 'BACKING_OFF'] } });
     if (job === undefined) return;
@@ -121,7 +121,7 @@ class Inquiry {
     if (isProblem<Refusal>(list) || (list.tenantIds.length > 0 && !list.tenantIds.includes(tenantId))) return undefined;
     const similar = list.workers.flatMap(({ subscriptions }) => subscriptions);
     if (similar.some((one) => one.type === type && one.tenantIds.includes(tenantId))) return undefined;
-    // A worker that polls is silent while it is full, but then it has leases.
+    // A polling worker does not ask while it is full, but then it holds running jobs, so it is not missing.
     if (list.jobTypes.some((one) => one.type === type && one.tenantId === tenantId && one.running > 0)) return undefined;
     const absence = `no worker ${list.gaps.length === 0 ? 'asks' : 'is known to ask'} for the job type '${type}'`;
     if (similar.some((one) => one.type === type)) return `${absence} of the tenant '${tenantId}'. Check the tenants of its workers`;

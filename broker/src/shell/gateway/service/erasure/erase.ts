@@ -1,6 +1,7 @@
 /**
- * One step of an erasure. Nothing remembers an erasure, because that would keep the value: each step searches again, and does
- * what is due. So the caller repeats it, also after a crash. Instances go last, since messages are found through them.
+ * One step of an erasure, which removes the data of one customer, identified by a variable and its value. No record of an erasure is kept,
+ * because that would keep the value. So each step searches again and does what is due, and the caller repeats it, also after a crash.
+ * Instances go last, since messages are found through them.
  */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -27,10 +28,10 @@ const NAMES_SHOWN = 10;
 /** What matches before a step. */
 export interface Findings extends Matches, NearReport {
   readonly schedules: readonly ScheduleName[];
-  /** A sentence for each cluster behind a proxy that is foreign or lost, and for each kind of match that stays. */
+  /** What the erasure leaves out, in sentences: each cluster behind a proxy that cannot be searched, and each kind of match that stays. */
   readonly uncovered: readonly string[];
   readonly view: ErasureView;
-  /** The one that was named, or else the one that has the matches. */
+  /** The tenant that was named, or else the one that has the matches. */
   readonly tenantId: string | undefined;
 }
 
@@ -72,7 +73,7 @@ export async function findErasable(
   const found = await findSchedules(wanted, near, [...missing], context, requester);
   if (isProblem<Refusal>(found)) return found;
   const { schedules, sharedIds } = found;
-  // Programs take an empty list for a complete erasure.
+  // Matches that stay are listed, too, because programs take an empty list for a complete erasure.
   const uncovered = [
     ...missing,
     ...leftOut('schedules that also serve others', sharedIds, 'Take the value out of their variables, or use --include-shared'),
@@ -102,9 +103,9 @@ export async function eraseStep(found: Findings, context: ServiceContext, reques
     const removed = await submitCommand(removeSchedule, name, context, requester);
     if (isProblem<Refusal>(removed)) return removed;
   }
-  // A schedule or a message may have started an instance since the search.
+  // Done only when a search finds nothing, because a schedule or a message may have started an instance since this search.
   const isDone = instances.length + messages.length + schedules.length === 0;
-  // Before the cancellation, which would let a buffered message start the next instance.
+  // Messages are erased before the cancellation, which would let a buffered message start the next instance.
   const positions = await context.repairs.eraseHistory(
     {
       messageKeys: messages.map(({ messageKey }) => BigInt(messageKey)),

@@ -1,4 +1,7 @@
-/** Who may erase: those who may both read and change a whole tenant. With less, an erasure would seem complete and miss data. */
+/**
+ * Who may erase a customer's data: those who may both read and change a whole tenant. With less, an erasure would seem complete and miss
+ * data.
+ */
 import { status } from '../../../../core/protocol/status.ts';
 import type { Requester } from '../context/submit.ts';
 import { operations } from '../operations/operations.ts';

@@ -1,4 +1,8 @@
-/** Finds the subject in the failed runs that only the state has, because the history was lost or has deleted them. */
+/**
+ * For an erasure: finds the customer's value (the *subject*) in the failed runs that partitions keep in their state, for when the history
+ * was lost or has deleted them. A run is `erased`, or stays because it is `shared` with other customers, only has a `mention` of the value
+ * in a step or an error, or only has the value as its id (`sameId`).
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { FailedRuns, KeptRun } from '../commands/failed-runs.ts';
@@ -12,7 +16,10 @@ import { hasSubject, idsOf, isAlike, namesOthers } from './subject.ts';
 
 type Verdict = 'erased' | 'shared' | 'mention' | 'sameId';
 
-/** Adds them to the matches of the history, which judges the runs that it has whole. Throws what a search of the history does. */
+/**
+ * Adds these runs to the matches. A run that the history has is left to that, unless it got messages after its end. Throws if a search
+ * fails.
+ */
 export async function withFailedRuns(
   matches: Matches,
   { failedRuns, history, near }: { readonly failedRuns: FailedRuns; readonly history: HistorySearch; readonly near: NearMatches },

@@ -1,4 +1,8 @@
-/** Finds in the history what an erasure removes. */
+/**
+ * Searches the history for what an erasure removes: the data of one customer, who is identified by a variable and its value (the
+ * *subject*). Instances are erased in *families*: a root with all instances that it has called, before and after any moves. A family that
+ * also has the data of other customers is *shared*, and stays by default.
+ */
 
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -36,7 +40,7 @@ export interface Wanted {
   readonly subject: Subject;
   /** Undefined: any tenant that the caller may change. */
   readonly tenantId: string | undefined;
-  /** Also the instances whose business id is the value, the messages whose correlation key is, and the decisions with such an input. */
+  /** Also the instances with the value as business id, the messages with it as correlation key, and the decisions with it as an input. */
   readonly includesIds: boolean;
   /** Also the families, messages and schedules that serve others, too. */
   readonly includesShared: boolean;
@@ -66,9 +70,9 @@ export interface Matches {
   readonly sharedMessageKeys: readonly string[];
   /** Instances that stay, and that `includesMentions` would add. */
   readonly mentionKeys: readonly string[];
-  /** Instances that stay, and have a value that is sealed for this id. */
+  /** Instances that stay, and have a value that is encrypted (sealed) under this customer's id. */
   readonly sealedKeys: readonly string[];
-  /** What the tenant has, and the search cannot look into. */
+  /** The kinds of data in the tenant that the search cannot look into. */
   readonly unsearched: readonly string[];
 }
 

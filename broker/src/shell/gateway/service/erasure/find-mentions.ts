@@ -1,4 +1,7 @@
-/** Finds the subject outside of variables: in the values of steps, and behind its name in log lines, progress and errors. */
+/**
+ * For an erasure: finds the customer's variable and value (the *subject*) outside of variables. A *mention* is the value in the result of a
+ * durable step, or the name followed by the value in a log line, a progress message or an error.
+ */
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import { type HistorySearch, ofInstances, tooMany } from './history-search.ts';
 import { idsOf, isAlike, literal, type Subject, valuePattern } from './subject.ts';
@@ -55,7 +58,7 @@ function namePattern({ name }: Subject): string {
   return `*${name.split('.').map(literal).join('*')}*`;
 }
 
-/** A text need not be JSON, so only the last two names of a path count, with other members between them. */
+/** A regular expression for the name. The text need not be JSON, so only the last two names of a path count, with anything between them. */
 function nameSource({ name }: Subject): string {
   const names = name
     .split('.')

@@ -1,4 +1,4 @@
-/** Finds the schedules that give the subject's variable to their runs. */
+/** For an erasure: finds the schedules whose variables have the customer's value (the *subject*), and so pass it to their runs. */
 import { ListSchedulesRequest, type Schedule } from '@millrace/proto/v1/schedules';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';

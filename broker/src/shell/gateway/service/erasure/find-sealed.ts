@@ -1,4 +1,7 @@
-/** Finds whose sealed values instances hold. An envelope names its subject in the clear, but not the subject's variable. */
+/**
+ * For an erasure: finds values that an SDK has encrypted (*sealed*) for a customer. Such a value is stored as a JSON envelope, which names
+ * the id of its customer (its `subject`) in plain text, but not the variable that the id came from. `sealedFor` returns those ids.
+ */
 import { ENVELOPE_MEMBER } from '../../../../core/feel/envelope.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { JsonId } from '../../../downstream/read-model/json-ids.ts';

@@ -1,4 +1,7 @@
-/** The searches of one step of an erasure. Each is whole, or throws. */
+/**
+ * The searches of the history that one step of an erasure makes. Each reads all pages or throws, because a partial result would leave data
+ * behind.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
@@ -53,7 +56,10 @@ export class HistorySearch {
     });
   }
 
-  /** Visits the JSON of the journal entries that fit a pattern. One that is cut comes as its beginning, and as its outline. */
+  /**
+   * Visits the JSON values of the journal entries that fit a pattern. The history cuts long values and keeps an *outline* of their ids, so
+   * such a value is visited twice: as its beginning, and as its outline.
+   */
   async eachStep(
     places: readonly Pick<Filter<'cutEntries'>, 'tenantId' | 'processInstanceKey'>[],
     $like: string,

@@ -1,4 +1,6 @@
-/** Asks the brokers of one cluster how far their histories are with an erasure, and what else has copies. */
+/**
+ * Asks the brokers of one cluster how far their histories are with erasing a customer's data, and which archives and exporters have copies.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { READ_MODEL } from '../../../downstream/exporters/exporter-spec.ts';
@@ -49,7 +51,7 @@ export async function inspectErasure(
   };
 }
 
-/** Each replica has a file of its own. */
+/** The progress of one broker. With SQLite, each replica has a history file of its own. */
 function progressOf({ nodeId, alive, partitions, exporters }: BrokerView, awaited: Awaited): Progress {
   const ids = partitions.map(({ id }) => id).filter((id) => awaited.has(id));
   if (ids.length === 0) return { pending: [], problems: [] };
@@ -69,7 +71,7 @@ function progressOf({ nodeId, alive, partitions, exporters }: BrokerView, awaite
   };
 }
 
-/** Only the leader of a partition writes its history. */
+/** The progress of a history in PostgreSQL, which all brokers share. Only the leader of a partition writes to it. */
 function progressOfShared(exporters: readonly ExporterView[], awaited: Awaited): Progress {
   const feeds = exporters.flatMap(({ name, partitions }) => (name === READ_MODEL ? partitions : []));
   const late = [...awaited].filter(([id, wanted]) => !feeds.some(({ partitionId, position }) => partitionId === id && position >= wanted));

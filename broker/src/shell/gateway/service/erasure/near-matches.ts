@@ -1,4 +1,7 @@
-/** Finds what the caller of an erasure may have meant: the value under a similar name, or a similar value. None of it is erased. */
+/**
+ * An erasure removes the data that has a given value in a given variable (the *subject*). This finds what its caller may have meant: the
+ * value under a similar name, or a similar value. None of it is erased.
+ */
 import type { HistorySearch } from './history-search.ts';
 import { idsOf, isAlike, literal, type Subject, valuePattern } from './subject.ts';
 
@@ -53,7 +56,7 @@ export class NearMatches {
   }
 }
 
-/** `$like` minds the case. */
+/** The usual spellings of a text, because `$like` is case-sensitive. */
 function casesOf(text: string): readonly string[] {
   const [lower, upper] = [text.toLowerCase(), text.toUpperCase()];
   return [...new Set([text, lower, upper, upper.slice(0, 1) + lower.slice(1)])];

@@ -1,6 +1,8 @@
 /**
- * Decides which of the matching instances serve, or may yet serve, other customers. A family is the customer's alone if nothing in it
- * names another one, and if it either belongs to the customer as a whole or has ended.
+ * For an erasure: decides which of the matching instances also serve, or may yet serve, other customers, and so must stay. The customer is
+ * identified by a variable and its value (the *subject*). A *family* is a root instance with all that it has called. It is the customer's
+ * alone if nothing in it names another customer, and if it either belongs to the customer as a whole or has ended. A *sealed* value is
+ * encrypted, and names its customer's id in plain text.
  */
 import { isJobDefinition } from '../../../../core/protocol/job-definition.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -16,7 +18,7 @@ type Instance = Item<'processInstances'>;
 export async function sharedAmong(history: HistorySearch, subject: Subject, instances: readonly Instance[]): Promise<readonly Instance[]> {
   const keys = keysOf(instances);
   const { shared, formerOwners } = await judgeFormerValues(history, subject, keys);
-  // A root that has the value in its own scope is the customer's. Any other has only come across the customer.
+  // A root that has the value in its own scope belongs to the customer. Any other family has only handled the customer in passing.
   const owners = new Set([...formerOwners, ...keysOf(instances.filter(({ businessId }) => businessId === subject.text))]);
   const jobs = new Set(keysOf(instances.filter((one) => isJobDefinition({ versionTag: one.processDefinitionVersionTag }))));
   const listing = new Set<string>();
@@ -31,7 +33,7 @@ export async function sharedAmong(history: HistorySearch, subject: Subject, inst
     const lists = new Set(listPaths(subject, ids));
     if (lists.size > 0) listing.add(processInstanceKey);
     const single = ids.filter(({ path, text }) => text === subject.text && !lists.has(path));
-    // The mappings of a model rename values.
+    // In a deployed process the value counts under any name, because mappings rename values. In an enqueued job the name must be similar.
     if (single.some(({ path }) => !jobs.has(processInstanceKey) || isAlike(subject, path))) owners.add(scopeKey);
   });
   const passing = instances.filter(({ rootProcessInstanceKey }) => !owners.has(rootProcessInstanceKey));
@@ -40,14 +42,15 @@ export async function sharedAmong(history: HistorySearch, subject: Subject, inst
   await history.eachStep(ofInstances(keys, {}), '*', (json, key) => {
     const ids = idsOf(json);
     noteSeals(ids, key);
-    // In the customer's own work, a similar name is rather another system's id of the same customer.
+    // In the customer's own work, another value under a similar name is more likely another system's id for the same customer.
     const hasOthers = passingKeys.has(key)
       ? listPaths(subject, ids).length > 0 || ids.some(({ path, text }) => text !== subject.text && isAlike(subject, path))
       : isSpecific(subject) && namesOthers(subject, ids);
     if (hasOthers) shared.add(key);
   });
   for (const key of await loggingOthers(history, subject, [...passingKeys])) shared.add(key);
-  // Only a value that is sealed for this id suggests that the subjects beside it are of the same kind.
+  // Values sealed for other ids mean other customers only if the family also has one sealed for this id. Otherwise those ids may be of
+  // another kind.
   const sealedRoots = new Set(instances.flatMap((one) => (sealing.own.has(one.processInstanceKey) ? one.rootProcessInstanceKey : [])));
   for (const { processInstanceKey: key, rootProcessInstanceKey } of instances)
     if (sealing.others.has(key) && sealedRoots.has(rootProcessInstanceKey)) shared.add(key);
@@ -64,7 +67,7 @@ async function judgeFormerValues(
   for (const name of variableNames(subject)) {
     const own = formerValue(subject, name);
     const path = own.slice(0, PATH_DIGITS);
-    // The fingerprints can only be filtered, not read. Spaces separate them.
+    // The history keeps overwritten values as fingerprints (path, then value) separated by spaces. They can only be filtered, not read.
     const having = (pattern: string): Promise<readonly Item<'variables'>[]> =>
       history.all('variables', ofInstances(keys, { name, $or: [pattern, `* ${pattern}`].map(($like) => ({ formerValues: { $like } })) }));
     const overwritten = await having(`${path}*`);

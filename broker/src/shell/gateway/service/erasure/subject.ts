@@ -1,4 +1,7 @@
-/** Whose data an erasure is about: a variable and its value. */
+/**
+ * The *subject* of an erasure, which says whose data is to be removed: a variable and its value, such as `customerId` and 17. This parses
+ * it, and matches it against JSON. An *id* here is any string or number in a JSON value, with its path.
+ */
 import { status } from '../../../../core/protocol/status.ts';
 import { fingerprintOf, idsIn, type JsonId } from '../../../downstream/read-model/json-ids.ts';
 import { comparedForms } from '../../../downstream/read-model/json-value.ts';
@@ -6,7 +9,7 @@ import { type Refusal, refuse } from '../requests/refusal.ts';
 
 /** Longest name, and longest value, in UTF-16 units. */
 const TEXT_LENGTH_MAX = 1_000;
-/** Most dots in the name of a variable that has the rest of a path. */
+/** Most parts of a dotted path that are tried as the name of a variable. */
 const DEPTH_MAX = 16;
 const NUMBER = /^-?\d+(\.\d+)?$/;
 const SEVERAL_WORDS = /\p{Ll}\p{Lu}|\p{L}[\s._-]\p{L}/u;
@@ -36,7 +39,7 @@ export function subjectOf(name: string, json: string): Subject | Refusal {
   return { name, text, values: [JSON.stringify(text), ...(isNumber ? [text] : [])] };
 }
 
-/** The variables that can have the subject's path, whose dots may be part of a name, too. */
+/** The names of the variables that can hold the subject's path. A dot may also be part of a name, so `a.b` gives `a` and `a.b`. */
 export function variableNames({ name }: Subject): readonly string[] {
   return [...Array.from(name.matchAll(/\./g), ({ index }) => name.slice(0, index)).slice(0, DEPTH_MAX), name];
 }
@@ -84,7 +87,7 @@ export function isAlike({ name }: Subject, path: string): boolean {
   return path.endsWith(`.${name}`) || stems.some((_, from) => stems.slice(from).join('') === wanted);
 }
 
-/** What the history keeps of the subject's value when that variable is overwritten. */
+/** The fingerprint that the history keeps of the subject's value when that variable is overwritten. */
 export function formerValue({ name, text }: Subject, variable: string): string {
   return fingerprintOf({ path: name.slice(variable.length), text });
 }

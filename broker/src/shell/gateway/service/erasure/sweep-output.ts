@@ -1,4 +1,7 @@
-/** Drops the output of runs that the history no longer has. No search can tell whose it is, so every erasure takes it. */
+/**
+ * Part of an erasure of a customer's data: drops the emitted output that a partition still has of runs which the history has deleted. No
+ * search can tell whose output that is, so every erasure removes all of it.
+ */
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { runOutput, SWEEP_LEVEL } from '../../../../core/protocol/values/run-output.ts';

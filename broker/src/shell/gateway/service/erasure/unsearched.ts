@@ -1,4 +1,7 @@
-/** Names what a tenant has and an erasure cannot look into. */
+/**
+ * Lists the kinds of data in a tenant that an erasure cannot search for a customer's value, so that its report does not claim to be
+ * complete: encrypted or externally stored values, long step results that the history has cut, and what waits for suspended instances.
+ */
 import { ENVELOPE_MEMBER } from '../../../../core/feel/envelope.ts';
 import { OUTLINED_LENGTH_MAX } from '../../../downstream/read-model/json-ids.ts';
 import type { HistorySearch } from './history-search.ts';

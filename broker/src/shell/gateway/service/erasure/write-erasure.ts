@@ -1,4 +1,7 @@
-/** Writes what an erasure has found into the logs of one cluster. */
+/**
+ * Writes one step of an erasure of a customer's data to the logs of one cluster. The records name the keys to remove, and each replica's
+ * history deletes those items when it reads them.
+ */
 import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
@@ -44,7 +47,7 @@ async function writeAt(
   const [messages, refusals, evaluations] = [own(messageKeys), own(actionKeys), own(evaluationKeys)];
   const items = partition === context.router.deploymentNumber ? instanceKeys : [];
   const count = Math.max(messages.length, refusals.length, items.length, evaluations.length, rewritesHistory ? 1 : 0);
-  // Before the record from which the purge counts.
+  // Leftover output is dropped first, so that the final record, which triggers the purge of old data, covers it.
   const unswept = rewritesHistory ? await sweepOutput(partition, context) : undefined;
   if (unswept !== undefined) return unswept;
   let last: readonly PositionToken[] = [];

@@ -114,7 +114,10 @@ function writeJob(out: ByteWriter, job: ActivatedJob, origin: JobOrigin): void {
   writeText(out, RUN_QUEUE[1], value.run.queue);
 }
 
-/** Fenced attempts get the id as a header, which SDKs of all releases read. Zeebe's clients get the headers that they expect. */
+/**
+ * Returns the headers and the id of a job. A worker that asks for lease rules (`lostLeasesMax`) is one of our SDKs, and gets the id as a
+ * header, which all their releases read. Zeebe's clients get only the headers that they expect, and the id in a field.
+ */
 export function headersAndId({ key, value }: ActivatedJob, { partition }: JobOrigin): { customHeaders: string; jobId: string | undefined } {
   const text = headersText(value.customHeaders);
   if (value.idSalt === 0) return { customHeaders: text, jobId: undefined };

@@ -1,6 +1,7 @@
 /**
- * Orders the waiting jobs of all partitions as one partition orders its own: the highest priority first, then the
- * oldest. It only advises where credits go, so old or missing knowledge costs time, and never a job.
+ * Orders the waiting jobs of all partitions as one partition orders its own: the highest priority first, then the oldest. Workers use it to
+ * choose the partition (the *source*) that they ask for their next job, and *claim* that job so that others ask elsewhere. It only advises,
+ * so stale knowledge costs time, and never a job.
  */
 
 import type { JobDemand, JobRun } from '../../../partition/replica/partition.ts';
@@ -10,9 +11,11 @@ import type { JobOrder, JobSelection, JobSource, JobTarget } from '../context/jo
 
 /** Shortest time between two looks at the queues of one job type, in milliseconds. */
 const POLL_MS = 50;
-/** How long a partition that does not answer keeps credits from the others, in milliseconds. */
+/** How long a worker's credits (free slots) stay reserved for a partition that does not answer, in milliseconds. */
 export const RESERVATION_MS = 250;
-/** For how long its jobs are left out afterwards, in milliseconds. They get older meanwhile, and would draw all credits again. */
+/**
+ * For how long the jobs of such a partition are then ignored, in milliseconds. As the oldest ones, they would attract all credits again.
+ */
 const SILENT_MS = 2_000;
 /** Queues that a gateway remembers. */
 const ORDERS_MAX = 10_000;
@@ -25,7 +28,7 @@ interface OrderParts {
 
 /** What is known about the queue at one source. */
 interface Front {
-  /** The jobs that nobody has claimed, the next ones last. */
+  /** The unclaimed jobs in groups of equal priority and age, the next group last. */
   runs: { jobs: number; readonly priority: number; readonly createdMs: number }[];
   /** False: the source cannot say what waits there. */
   tells: boolean;

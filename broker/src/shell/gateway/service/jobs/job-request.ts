@@ -20,7 +20,7 @@ export interface JobRequest {
   readonly fetchVariables: readonly string[];
   readonly tenantIds: readonly string[];
   readonly withLease?: boolean | undefined;
-  /** Asks for fenced attempts. */
+  /** Asks for fenced attempts: each activation gets a lease token, and lost leases are limited. */
   readonly attempts?: AttemptRules | undefined;
   /** With ASSIGNED, the caller wants the jobs of all tenants that the rules of `--access` name for them. */
   readonly tenantFilter: TenantFilter;

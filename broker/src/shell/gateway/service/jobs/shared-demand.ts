@@ -1,6 +1,6 @@
 /**
- * Distributes the demand of one worker over all sources. Polls, push streams and job streams use
- * it.
+ * Distributes the demand of one worker for one job type over all sources of jobs (the partitions of a broker, or the fleet of a proxy).
+ * Polls, push streams and job streams use it.
  */
 import type { JobDemand } from '../../../partition/replica/partition.ts';
 import type { JobOrder, JobSelection, JobSource, JobSources, JobTarget, LeasedJob, SourceSubscription } from '../context/job-source.ts';
@@ -34,7 +34,7 @@ export class SharedDemand {
   readonly #sources: SourceDemand[];
   readonly #stopListening: () => void;
   #order: JobOrder | undefined;
-  /** Pending while all credits are at the sources of claimed jobs. Further credits wait for its end. */
+  /** Pending while all credits are at the sources that have the next jobs in order. Further credits wait for its end. */
   #claiming: Promise<void> | undefined;
   #deliveries = 0;
   #credits = 0;
@@ -137,11 +137,11 @@ export class SharedDemand {
     }
     const asked = this.#sources.flatMap((share) => {
       const count = claims.get(share.source) ?? 0;
-      // Its jobs would take the credits of the claimed ones.
+      // A larger open offer is withdrawn, because its jobs would use up the credits that are meant for the next jobs in order.
       if (count < (share.demand?.openCredits ?? 0)) this.#drop(share);
       return count === 0 ? [] : [{ source: share.source, demand: this.#offerAt(share, count) }];
     });
-    // After the requests, so that the answers leave the claimed jobs out.
+    // The queues are read again after the requests, so that the answers leave out the jobs just asked for.
     order.look();
     this.#claiming = Promise.all(asked.map(({ source, demand }) => order.awaitClaim(source, demand))).then(() => {
       this.#claiming = undefined;

@@ -1,4 +1,4 @@
-/** Makes one page of schedules of those of several partitions or clusters. */
+/** Merges the pages of schedules that several partitions or clusters have returned into one page. */
 import type { ListSchedulesResponse, Schedule } from '@millrace/proto/v1/schedules';
 import { scheduleName } from '../../../../core/protocol/values/schedule.ts';
 import { first, grouped, type Merge } from './merge.ts';

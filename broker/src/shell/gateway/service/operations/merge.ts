@@ -1,4 +1,6 @@
-/** The rules by which the rows of `operations.ts` make one response of those of several partitions or clusters. */
+/**
+ * Combinators that merge the responses of several partitions or clusters into one. The table in `operations.ts` builds its rules from them.
+ */
 
 /** What a rule knows about all targets. */
 export interface Coverage {

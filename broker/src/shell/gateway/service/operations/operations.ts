@@ -1,6 +1,7 @@
 /**
- * The table of all operations: who asks for each one and who may, where it runs in a cluster and in a fleet, and how its answers
- * are merged. gRPC, REST and management take the permission from here. The names are those of the contracts, with a small first letter.
+ * The table of all operations: who asks for each one and who may, where it runs in a cluster and in a fleet, and how its answers are
+ * merged. A *fleet* is several clusters behind proxies. Its *home* cluster takes deployments, and a *foreign* cluster speaks only Zeebe's
+ * protocol. gRPC, REST and management take the permission from here. The names are those of the contracts, with a small first letter.
  */
 import type * as limits from '@millrace/proto/v1/limits';
 import type { SuspendProcessResponse } from '@millrace/proto/v1/suspensions';
@@ -9,7 +10,7 @@ import { LISTED_KEYS_MAX } from '../../../../core/protocol/values/job-limit.ts';
 import { type Coverage, concat, differs, fields, first, gaps, grouped, some, sum, top, union } from './merge.ts';
 import { mergePages } from './merge-pages.ts';
 
-/** What a rule of `--access` can allow. No row needs `tasks`; see `api/access/task-rules.ts`. */
+/** What a rule of `--access` can allow. No row needs `tasks`, which limits people to their own user tasks (`api/access/task-rules.ts`). */
 export type Permission = 'read' | 'operate' | 'work' | 'deploy' | 'administer' | 'forward' | 'tasks';
 
 /** What an operation can need: a permission, any rule at all, only a name, or nothing. */
@@ -19,7 +20,7 @@ export type Requirement = Permission | 'anyRule' | 'identify' | 'open';
 export type Routing =
   /** At the partition that issued the key in the request. */
   | 'key'
-  /** At the partition that owns a routing key in the request: a correlation key. */
+  /** At the partition that a routing key in the request, such as a correlation key or an id, hashes to. */
   | 'routingKey'
   /** At any partition, with fail-over. A business id or request id binds it to the owner of that routing key. */
   | 'anywhere'
@@ -59,9 +60,9 @@ export interface Operation<R extends Routing = Routing, F extends FleetRouting =
   readonly askedBy: 'client' | 'fleet' | 'broker';
   /** Makes one response of those of all clusters, and for a query also of those of all partitions. */
   readonly merge: M;
-  /** A query is answered without the targets that fail. Otherwise it is answered only without clusters that are down or lost. */
+  /** If true, a query is answered even if some targets fail. Otherwise only clusters that are known to be down or lost may be left out. */
   readonly isPartial: boolean;
-  /** Foreign clusters have what a query counts. They cannot be asked, so its gaps name them. */
+  /** Foreign clusters may have what the query counts. They cannot be asked, so the response names them as gaps. */
   readonly namesForeign: boolean;
   /** It reduces the work of the broker, so its command is accepted when the inbox or the disk is nearly full. */
   readonly endsWork: boolean;
@@ -113,14 +114,14 @@ const rows = {
   enqueueByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   enqueueJobs: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   getResult: { permission: ['read', 'operate'], routing: 'key', fleet: 'proxy', askedBy: 'client' },
-  // A step of it, in the name of the caller. It adds no work, so neither a rate nor a full inbox refuses it.
+  // A step of `getResult`, in the name of the caller. It adds no work, so neither a rate limit nor a full inbox refuses it.
   outcomeByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
-  // Steps of these, which a proxy takes in its own name.
-  // Only an admitted command leads to it. On a full disk, that is a job that cannot end without its call.
+  // Steps of the operations above, which a proxy takes in its own name. Only an admitted command leads to `deployJobType`, so it is
+  // accepted on a full disk: there, that command is a call without which a running job cannot end.
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client', endsWork: true },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
-  // Runs. Those behind `watchRuns` are steps of the others, which a proxy takes in the name of the caller.
+  // Runs. The rows after `watchRuns` are steps of the others, which a proxy takes in the name of the caller.
   getRun: QUERY,
   listRuns: QUERY,
   countRuns: QUERY,
@@ -147,7 +148,7 @@ const rows = {
   leavingAt: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
   restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
 
-  // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.
+  // Schedules. `setSchedule` has `anywhere` because that routing waits for a late definition. Its id still decides the partition.
   setSchedule: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   getSchedule: { permission: ['read'], routing: 'routingKey', fleet: 'routingKey', askedBy: 'client' },
   listSchedules: { ...QUERY, fleet: 'all', merge: mergePages, isPartial: true },
@@ -197,7 +198,7 @@ const rows = {
   saveCheckpoint: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   reportProgress: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   emitOutput: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
-  // A step that is refused has run in vain, and a job that cannot park keeps its worker's slot.
+  // Accepted even under load: a step whose write is refused has run in vain, and a job that cannot be parked keeps its worker's slot.
   writeJournal: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   readOutcomes: { permission: ['work', 'read'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   handOverJob: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
@@ -208,7 +209,7 @@ const rows = {
 
   // Workers
   listWorkers: { permission: ['read', 'administer'], routing: 'cluster', fleet: 'proxy', askedBy: 'client' },
-  // Workers get no jobs from a cluster that is down, but they do from one that only cannot count them.
+  // Not partial: a cluster that is down gives out no jobs and can be left out, but one that merely fails to count them still does.
   getJobBacklog: {
     ...QUERY,
     fleet: 'all',

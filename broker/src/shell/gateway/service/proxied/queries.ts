@@ -1,4 +1,4 @@
-/** Answers the queries of a proxy, with this cluster's rules for the caller behind it. */
+/** A cluster's end of the history queries that a proxy makes. It applies this cluster's access rules to the caller behind the proxy. */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AskRequest } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
@@ -37,7 +37,9 @@ export async function answerProxy(
   return isProblem<QueryProblem>(found) ? found : { ...found, answers: shortened(query, found.answers) };
 }
 
-/** Others, such as `topology`, are allowed to everybody and without limits. */
+/**
+ * The operation that a query is made for. It must need `read` or `operate`: others, such as `topology`, would bypass the caller's limits.
+ */
 function askingOperation(name: string): Operation | undefined {
   const operation: Operation | undefined = Object.hasOwn(operations, name) ? operations[name as OperationName] : undefined;
   return operation?.permission.every((needed) => needed === 'read' || needed === 'operate') === true ? operation : undefined;

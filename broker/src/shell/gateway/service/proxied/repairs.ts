@@ -1,4 +1,7 @@
-/** Does this cluster's part of a repair for a proxy, with this cluster's rules for the caller behind it. */
+/**
+ * A cluster's end of two operator actions that a proxy passes on: writing its part of a batch operation, and reading the records of an
+ * instance. It applies this cluster's access rules to the caller behind the proxy.
+ */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -15,7 +18,10 @@ import { changeableInstance } from '../dispatch/queries.ts';
 import { operations } from '../operations/operations.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 
-/** The proxy has found the items, or the operation that it changes, by a query to which these rules applied. */
+/**
+ * Writes one step: the creation, items, or a change of state. Items are not checked against the rules again, because the proxy has found
+ * them with a query to which the rules applied.
+ */
 export async function writeBatchStep(
   request: WriteBatchOperationRequest,
   context: GatewayContext,

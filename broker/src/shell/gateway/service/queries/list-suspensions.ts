@@ -32,7 +32,7 @@ export async function listSuspensions(
   const max = limit || LIMIT_DEFAULT;
   const gaps = new Map<number, string>();
   const onMissing: QueryOptions['onMissing'] = (missing) => {
-    // Foreign clusters have no suspensions.
+    // Foreign clusters, which speak only Zeebe's protocol, have no suspensions, so they leave no gap.
     for (const { clusterId, cause, reason } of missing) if (cause !== 'foreign') gaps.set(clusterId, reason);
   };
   const options = { after, ...scopeOf(operations.listSuspensions, caller), isPartial: true, onMissing };
@@ -45,7 +45,7 @@ export async function listSuspensions(
   const answered: number[] = [];
   const [ofInstances, copies] = await Promise.all([
     readModel.search('suspensions', searchOf(true, max), options),
-    // The caller's limit would separate the copies that the clusters have of one suspension.
+    // Each cluster has a copy of a suspension of a process or job type. All are read, because the caller's limit could split the copies.
     readModel.search('suspensions', searchOf(false, ITEMS_MAX), { ...options, onAnswered: (ids) => answered.push(...ids) }),
   ]);
   if (isProblem<QueryProblem>(ofInstances)) return refusalOfQuery(ofInstances);

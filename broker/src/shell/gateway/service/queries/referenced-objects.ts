@@ -1,4 +1,8 @@
-/** Lists the objects of the codec that running work or a backup needs. Callers delete the others, so the list is whole or refused. */
+/**
+ * Lists the *objects* (payloads that SDKs store outside the broker) that running work or a backup still refers to. Callers delete all other
+ * objects, so the list is complete or the call is refused. For backups, the history records when the state last released each object, by a
+ * prefix of its id.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { OBJECT_PREFIX_DIGITS } from '../../../../core/protocol/values/object-reference.ts';

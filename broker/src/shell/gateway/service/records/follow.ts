@@ -1,4 +1,4 @@
-/** Follow: reads the log from outside, as fast as the reader wants. */
+/** Records.Follow: streams the committed records of the partitions to a reader outside the broker, as fast as that reads them. */
 
 import { withoutCredentials } from '@millrace/proto/redaction';
 import { type FollowRequest, type FollowResponse, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
@@ -64,7 +64,9 @@ function refusalOfError(error: unknown): Refusal {
   return error instanceof SilentLeader ? refuse(status.UNAVAILABLE, error.message) : refuse(status.INTERNAL, String(error));
 }
 
-/** Who follows need not know where the log ends, and gets the other partitions while one leader is silent. */
+/**
+ * A reader that follows need not know where the log ends. So a silent leader is ignored, and the reader still gets the other partitions.
+ */
 function refreshStatus({ request }: FollowCall, partition: Partition): Promise<void> {
   return request.follow ? partition.refreshStatus().catch(ignoreSilence) : partition.refreshStatus();
 }
@@ -106,7 +108,7 @@ function positionAfter(request: FollowRequest, partition: Partition): number {
   const token = request.after.find(({ partitionId }) => partitionId === partition.number);
   const { firstPosition } = partition.status();
   if (token === undefined) return firstPosition;
-  // The token may be of a deleted partition with this id.
+  // The token may be of a deleted partition with the same id. The new partition's log begins later, and is read from its start.
   return Math.max(Number(token.position) + 1, firstPosition > FIRST_POSITION && beginsLog(firstPosition) ? firstPosition : 0);
 }
 

@@ -79,7 +79,7 @@ export async function recordsOfInstance(
     lacksBeginning &&= !records.some((record) => showsBeginning(record, instance, firstPosition));
     const lastMs = records.at(-1)?.timestampMs ?? 0;
     hasMore = found.length > RECORDS_MAX || (scanned >= SCANNED_MAX && lastMs <= endMs);
-    // In a busy log, the limit can come before the start.
+    // In a busy log, the scan limit can be reached before the instance's start. That does not show that its beginning is missing.
     if (hasMore && found.length === 0 && lastMs <= Date.parse(startDate)) lacksBeginning = false;
     if (hasMore || lastMs > endMs) break;
   }

@@ -3,12 +3,15 @@
 import { hash } from 'node:crypto';
 import { TRACE_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 
-/** The member of a value that a codec has sealed or offloaded. Such a value differs each time that it is written. */
+/**
+ * The member that marks a value as encrypted or stored externally. Such a value differs each time that it is written, so only its path
+ * counts.
+ */
 const ENVELOPE = 'millrace:codec';
-/** Characters of the two hashes. */
+/** Characters of the two hashes: of the paths of such values, and of all other values. */
 const PLACES_LENGTH = 8;
 const VALUES_LENGTH = 16;
-/** An input without one is parsed without a reviver, which is several times faster. */
+/** Finds integers that a double may not hold exactly. An input without one is parsed without a reviver, which is several times faster. */
 const LONG_NUMBER = /\d{16}/;
 
 /**
@@ -35,7 +38,7 @@ export function callDigestOf(requestId: string, target: string, variables: strin
   return requestId && inputDigestOf(variables, requestId, target);
 }
 
-/** Two ids of 64 bits can be the same double. */
+/** Keeps all digits of a large integer, because two 64-bit ids can be the same double. */
 function withAllDigits(_name: string, value: unknown, { source = '' }: { readonly source?: string } = {}): unknown {
   return typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? { 'millrace:digits': source } : value;
 }

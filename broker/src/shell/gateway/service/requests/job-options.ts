@@ -24,7 +24,7 @@ export function jobOptionsOf(options: WireOptions | undefined, queue = ''): JobO
   });
 }
 
-/** The bits of {@link UNSET}. */
+/** Which options the caller has left unset, as bits of {@link UNSET}. The worker's job definition supplies those when the job fails. */
 export function unsetOptionsOf({ attempts, backoffFromMs, backoffToMs, endIsDefault }: Partial<WireOptions>): number {
   const backoff = (backoffFromMs ?? backoffToMs) === undefined ? UNSET.backoff : 0;
   return (attempts === undefined ? UNSET.attempts : 0) + backoff + (endIsDefault === true ? UNSET.end : 0);

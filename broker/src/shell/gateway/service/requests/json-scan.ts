@@ -233,7 +233,7 @@ export class JsonScan {
   }
 
   #skipWhitespace(): void {
-    // After one read beyond the end, V8 would call a function for each character.
+    // The bound is checked, because after one read beyond the end of a string V8 deoptimizes every read here.
     while (this.#at < this.#text.length) {
       const unit = this.#text.charCodeAt(this.#at);
       if (unit === 0x0a || unit === 0x0d) this.broken = true;

@@ -17,7 +17,7 @@ const LONE_SURROGATE = /\p{Surrogate}/gu;
 /** Why a call is refused: the status that it ends with. */
 export interface Refusal extends Problem {
   readonly code: Status;
-  /** Branch on this or on the code, never on the text. Whoever words a refusal anew passes it on. */
+  /** Branch on this or on the code, never on the text. Code that rewords a refusal must keep it. */
   readonly reason?: Reason | undefined;
   /** The command has certainly changed nothing and never will, so it may go to another cluster. */
   readonly isUnwritten?: boolean;

@@ -44,7 +44,7 @@ export function notAllowedTenant(command: string, tenantId: string): Refusal {
   return refusedTenant(command, tenantId, 'tenant is not authorized to perform this request', status.PERMISSION_DENIED);
 }
 
-/** Zeebe has the same words. */
+/** The message is the same as Zeebe's. */
 function refusedTenant(command: string, tenantId: string, reason: string, code: Status = status.INVALID_ARGUMENT): Refusal {
   return refuse(code, `Expected to handle gRPC request ${command} with tenant identifier '${tenantId}', but ${reason}`);
 }

@@ -1,4 +1,4 @@
-/** The reasons of refusals on their way between processes. */
+/** Encodes and decodes the machine-readable reason of a refusal, which travels between processes in the details of a gRPC status. */
 import { reasonOfText } from '../../../../core/protocol/legacy-texts.ts';
 import type { Status } from '../../../../core/protocol/status.ts';
 import { decodeReason, encodeStatus } from '../../../platform/rpc-status.ts';
@@ -15,7 +15,9 @@ export function itemDetails(refusal: Refusal): { readonly statusDetails?: Buffer
   return details === undefined ? {} : { statusDetails: details };
 }
 
-/** A refusal that another process has sent, of whatever build or make. */
+/**
+ * Rebuilds a refusal that another process has sent. An older build or Zeebe sends no details, so the reason is then read from the message.
+ */
 export function receivedRefusal(code: number, problem: string, details: Buffer | undefined): Refusal {
   return refuse(code as Status, problem, (details && decodeReason(details)) ?? reasonOfText(problem));
 }

@@ -7,7 +7,7 @@ import { JsonScan } from './json-scan.ts';
 
 /** Levels of {@link COMMON_DOCUMENT}. Each one doubles the size of the pattern. */
 const COMMON_DEPTH_MAX = 4;
-/** The pattern takes memory for each token, so it gets no longer text. UTF-16 units. */
+/** Longest text that the pattern is tried on, because it takes memory for each token. UTF-16 units. */
 const COMMON_LENGTH_MAX = 256 * 1024;
 
 const UNESCAPED = String.raw`[^"\\\x00-\x1f]*`;
@@ -23,8 +23,8 @@ function valuePattern(depth: number): string {
 }
 
 /**
- * Valid objects without white space, exponents and escapes in names. It is twice as fast as the scan, which decides about all
- * other texts. No text can match in two ways, so a failure takes linear time, too.
+ * A fast path: matches valid objects without white space, exponents and escapes in names. It is twice as fast as `JsonScan`, which checks
+ * all other texts. No text can match in two ways, so a failure takes linear time, too.
  */
 const COMMON_DOCUMENT = new RegExp(`^${objectPattern(COMMON_DEPTH_MAX)}$`);
 

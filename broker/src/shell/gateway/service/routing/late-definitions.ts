@@ -1,6 +1,6 @@
 /**
- * Waits for definitions that are on their way to a partition. A deployment is answered without a partition that is changing
- * its leader, and a create with a request id or a business id cannot go to another one.
+ * Waits for definitions that are on their way to a partition. A deployment does not wait for a partition that is changing its leader, and a
+ * create with a request id or a business id cannot fail over to another partition.
  */
 
 import type { Partition } from '../../../partition/replica/partition.ts';

@@ -1,4 +1,4 @@
-/** Finds the position that a look at the history must wait for before a command is judged by it. */
+/** Finds the log position that a query of the history must wait for, so that its answer is current enough to decide about a command. */
 import type { PositionToken } from '../../../downstream/read-model/queries.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Follows the keys of instances that have moved. For some minutes their former partition says where they are. Later, or when
- * that is gone, all partitions are asked, because an instance keeps its former keys while it runs.
+ * Follows the keys of process instances that have moved to another partition or cluster, where they get new keys. For some minutes the
+ * former partition says where an instance has gone. Later, or when that partition is gone, all partitions are asked, because an instance
+ * remembers its former keys while it runs. During a move, an instance is *frozen* and takes no commands.
  */
 import { clusterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -38,7 +39,7 @@ const INSTANCE_KEYS: ReadonlySet<string> = new Set([
 export type Located = Pick<Value<'KEY_LOOKUP'>, 'keys' | 'place'>;
 export type Locate = (keys: readonly bigint[]) => Promise<Located | Refusal>;
 
-/** A history stays where it was written, and a repeated move must not move its instance a second time. */
+/** Whether an operation follows a moved instance. The history stays where it was written, and a repeated move must not move it again. */
 export function followsMoves(operation: Operation): boolean {
   return operation !== operations.moveInstance && operation !== operations.deleteProcessInstance;
 }
@@ -119,7 +120,7 @@ function ask(partition: Partition, timers: Timers, keys: readonly bigint[]): Pro
     const fail = (): void => resolve(refuse(status.UNAVAILABLE, `partition ${partition.id} has not answered`));
     const cancel = timers.schedule(LOOKUP_MS, fail);
     const command = { valueType: 'KEY_LOOKUP', intent: 'LOCATE', key: -1, value: keyLookup.codec.complete({ keys }) } as const;
-    // The command that waits for this may end work.
+    // Exempt from admission limits, because the command that waits for this lookup may finish work.
     partition.submit(command, { exempt: true, waitsForLeader: true }).then((answer) => {
       cancel();
       const record = recordOrRefusal(answer);

@@ -67,8 +67,8 @@ export class Router {
   }
 
   /**
-   * Returns the partition that is asked first about a correlation key, a business id or a request id. Its answer may name
-   * another one; see `redirects.ts`.
+   * Returns the partition that is asked first about a correlation key, a business id or a request id. After partitions were added or
+   * removed, it may redirect the command to another one.
    */
   ofRoutingKey(routingKey: string): Partition | Refusal {
     return this.ofId(partitionOfMessage(routingKey, this.partitions.routedCount || this.#firstCount));

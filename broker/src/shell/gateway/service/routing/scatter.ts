@@ -1,4 +1,7 @@
-/** The one scatter-gather. Its targets are the partitions or the brokers of a cluster, or the clusters of a fleet. */
+/**
+ * Scatter-gather: asks several targets at once, and collects their answers and failures. The targets are the partitions or the brokers of a
+ * cluster, or the clusters of a fleet.
+ */
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { isDenial, type Refusal } from '../requests/refusal.ts';
 

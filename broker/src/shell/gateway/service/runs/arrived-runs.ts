@@ -1,6 +1,8 @@
 /**
- * Finds the runs that have moved during a list or a bulk call. Such a run gets a new key and place in the history, so the call's pages
- * could miss it, or have it twice. `lastKeys` are those of the newest run of each partition when the call began.
+ * Keeps paging correct when runs (enqueued jobs) move to another partition during a list or a bulk call. A moved run gets a new key and a
+ * new row in the history (an *arrival*), and its former row points there by `nextKey`. So the call's pages could miss the run, or have it
+ * twice. To prevent that, a run keeps the *place* in the sort order that its former row has. `lastKeys` are the keys of the newest run of
+ * each partition when the call began, so arrivals during the call have higher keys.
  */
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -10,7 +12,7 @@ import { both } from '../../../downstream/read-model/whole-searches.ts';
 import type { Refusal } from '../requests/refusal.ts';
 import type { RunHistory } from './run-history.ts';
 
-/** A run that moves more often during one call is left. */
+/** A run that moves more often during one call is left out. */
 const MOVES_MAX = 100;
 
 type Arrival = Item<'processInstances'>;
@@ -56,7 +58,9 @@ export async function searchInFormerPlaces(
   return isProblem<Refusal>(runs) ? runs : { page, runs };
 }
 
-/** Follows the moves of former rows. It drops those that were retried or had moved before the call, and runs that do not match. */
+/**
+ * Replaces former rows with the rows that their runs have now. It drops runs that were retried, had moved before the call, or do not match.
+ */
 async function presentRuns(
   history: RunHistory,
   orFormer: Filter<'runs'>,
@@ -90,7 +94,9 @@ interface Walk {
   readonly onlyPlaceless: boolean;
 }
 
-/** Only an empty page is the last, because a run can move again. */
+/**
+ * One page of the runs that existed at the start of the call and have moved since. Only an empty page is the last, as a run can move again.
+ */
 export async function pageOfArrived(
   history: RunHistory,
   filter: Filter<'runs'>,
@@ -117,7 +123,7 @@ interface Trace {
   readonly formerKey: string;
 }
 
-/** The arrivals that had a key up to `lastKeys` before. */
+/** The arrivals whose runs existed when the call began: one of their former keys is within `lastKeys`. */
 async function enqueuedEarlier(
   history: RunHistory,
   filter: Filter<'runs'>,

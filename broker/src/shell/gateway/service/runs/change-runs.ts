@@ -5,7 +5,7 @@ import type { ServiceContext } from '../context/gateway-context.ts';
 import { type Refusal, refuse } from '../requests/refusal.ts';
 import type { RunPage } from './run-pages.ts';
 
-/** A page begins no further slice after so long, ms. Clients wait for 10 s by default. */
+/** A page begins no further slice of its runs after so long, ms. Clients wait for 10 s by default. */
 const PAGE_MS_MAX = 2_000;
 /** The runs of the first slice, and how much larger than the one before a slice can be. */
 const SLICE_GROWTH = 4;
@@ -18,7 +18,7 @@ export const SKIPPED: ReadonlySet<number> = new Set([
   status.INVALID_ARGUMENT,
 ]);
 
-/** Whether a run was changed. One that has ended with its caller is neither counted nor skipped. */
+/** Whether a run was changed. `withCaller`: it has ended with the run that called it, and is neither counted nor skipped. */
 export type Outcome = boolean | 'withCaller' | Refusal;
 
 export interface Done {
@@ -26,7 +26,7 @@ export interface Done {
   readonly skipped: number;
 }
 
-/** The cost of a run depends on its size, which the page does not tell. So it goes in growing slices, and ends when its time is over. */
+/** Changes the runs of a page in growing slices, and stops when the time is over, because the cost of a run is not known in advance. */
 export async function changePage(
   { runs, nextPageToken, tokenBehind, atOnce = runs.length }: RunPage,
   { clock }: ServiceContext,
@@ -37,7 +37,7 @@ export async function changePage(
   for (let [from, size] = [0, tokenBehind === undefined ? runs.length : SLICE_GROWTH]; from < runs.length;) {
     const slice = runs.slice(from, from + size);
     from += slice.length;
-    // A deletion leaves no row to take the token from.
+    // The token is taken before the change, because a deletion leaves no row to take it from.
     const token = from < runs.length && tokenBehind !== undefined ? await tokenBehind(slice) : nextPageToken;
     if (isProblem<Refusal>(token)) return afterChanges(token, done);
     const sliceStartMs = clock.monotonicMs();
@@ -75,7 +75,7 @@ export async function changeEach<R>(
   return refusal === undefined ? done : afterChanges(refusal, done);
 }
 
-/** RESOURCE_EXHAUSTED would tell the client that nothing was written. */
+/** After some changes, the refusal becomes UNAVAILABLE, because RESOURCE_EXHAUSTED would tell the client that nothing was written. */
 function afterChanges(refusal: Refusal, { count }: Done): Refusal {
   return count === 0 ? refusal : refuse(status.UNAVAILABLE, `only some of the runs were changed, so repeat the call: ${refusal.problem}`);
 }

@@ -1,4 +1,7 @@
-/** Deletes runs that have ended, from the history and from the state. */
+/**
+ * DeleteRun and DeleteRuns: delete runs (enqueued jobs) that have ended, both from the history and from the failed runs that partitions
+ * keep in their state. A run that was retried or moved is deleted together with the rows of its former keys.
+ */
 import * as wire from '@millrace/proto/v1/runs';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
 import { unpackRunOptions } from '../../../../core/protocol/packed-run-options.ts';
@@ -33,7 +36,7 @@ export async function deleteRun(
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.DeleteRunResponse | Refusal> {
-  // Whoever may only read the run is told so, and not that there is none.
+  // A caller who may only read the run gets PERMISSION_DENIED, and not the answer that there is no such run.
   const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
   const look = (operation: typeof operations.getRun) => reach('GET', targetOf(ref, context), context, requester, operation);
   const own = await look(operations.deleteRun);
@@ -56,7 +59,7 @@ export async function deleteRun(
   return done.count === 0 ? cannot('a job that it has called has not ended: wait for that, or cancel it') : { deleted: true };
 }
 
-/** The newest come first, so the call ends although more runs do. */
+/** Deletes one page of the matching runs. The newest come first, so the paging ends even while more runs end. */
 export async function deleteRuns(
   { filter: given = wire.RunFilter.create(), pageToken, pageSize, only }: wire.DeleteRunsRequest & Narrowed,
   context: ServiceContext,
@@ -106,7 +109,10 @@ function endedOfItem(item: Item<'runs'>): EndedRun {
   return { ...item, idInSequence: unpackRunOptions(item.options).idInSequence };
 }
 
-/** Skips a run with a child that is still open. What is left of its former keys goes first, so that a repeat of the call finds it. */
+/**
+ * Skips a run with a child that is still open. The rows of its former keys are deleted first, so that a repeat of the call still finds the
+ * run.
+ */
 async function deleteEnded(runs: readonly EndedRun[], context: ServiceContext, requester: Requester): Promise<Done | Refusal> {
   if (runs.length === 0) return { count: 0, skipped: 0 };
   const history = new RunHistory(context, operations.deleteRuns, requester);

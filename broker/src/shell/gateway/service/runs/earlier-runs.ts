@@ -1,6 +1,7 @@
 /**
- * Keeps the earlier runs of an id superseded when a later one is deleted. A partition does that for its own runs. The others are
- * from before a move or a change of the id's owner.
+ * When runs (enqueued jobs) share an id, a later one *supersedes* the earlier ones, which a retry then skips. Deleting the later run must
+ * not undo that, so the earlier runs are marked first. A partition marks its own. This marks those in other partitions, which are left from
+ * before a move, or from before the id was routed to another partition.
  */
 import { RunState } from '@millrace/proto/v1/runs';
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
@@ -54,7 +55,10 @@ function endedElsewhere(run: EndedRun): Filter<'runs'> {
   return { type: run.type, tenantId: run.tenantId, ...ROOTS, isOpen: false, $or };
 }
 
-/** Marks the run that would become the newest with the id, and the same among those that have completed or failed. */
+/**
+ * Marks the run that would become the newest with the id. If the deleted run has completed or failed, also marks the newest of those
+ * states.
+ */
 async function supersedeEarlier(
   run: EndedRun,
   history: RunHistory,

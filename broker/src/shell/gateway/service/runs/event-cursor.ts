@@ -1,4 +1,8 @@
-/** Where a reader stands in the events of a run, and the events with which a page brings it up to date. */
+/**
+ * The cursor of a reader that follows one run (an enqueued job). The reader gets events for the run's numbered output items, its progress
+ * and its state. The cursor has the number of the last output and *stamps* of the state and progress last sent, so a page from the
+ * partition can be turned into just the new events, also after a reconnection.
+ */
 import { type RunEvent, RunEventKind } from '@millrace/proto/v1/runs';
 import { status } from '../../../../core/protocol/status.ts';
 import { isDiscard, stampOf } from '../../../../core/protocol/values/run-output.ts';
@@ -6,9 +10,9 @@ import { type Refusal, refuse } from '../requests/refusal.ts';
 import type { KeyedPage } from './run-output.ts';
 
 const FORM = /^(\d{1,18})\.(\d{1,15})\.(\d[oe]|)\.([0-9a-z]{1,7})$/;
-/** In place of a cursor: the reader is content with the output that is still kept. */
+/** In place of a cursor: the reader accepts that early output is gone, and begins with what is still kept. */
 const TAIL = 'tail';
-/** The stamp of a run without a report. */
+/** The progress stamp of a run that has reported none. */
 const NO_PROGRESS = '0';
 
 const TOO_OLD = refuse(
@@ -49,7 +53,7 @@ export class EventCursor {
     return this.#state.endsWith('e');
   }
 
-  /** Returns what the page has beyond the cursor, and moves behind that. */
+  /** Returns the events that the page has beyond the cursor, and moves the cursor past them. */
   advance(page: KeyedPage): RunEvent[] | Refusal {
     const isOther = this.after > 0 && (page.origin !== this.key || page.last < this.after);
     // A reader that has begun before the first output must not miss any either.
@@ -64,7 +68,7 @@ export class EventCursor {
       this.#state = state;
       add({ kind: RunEventKind.RUN_EVENT_KIND_STATE, name: page.state.toLowerCase(), data: `{"hasEnded":${page.hasEnded}}` });
     };
-    // A run emits while it is running, and takes all other states afterwards.
+    // A run emits output while it is running, so that state is sent before the output, and all other states after it.
     if (page.state === 'RUNNING') addState();
     for (const item of page.items) {
       const { name, data, step, execution, part } = item;

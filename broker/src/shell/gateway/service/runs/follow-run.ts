@@ -1,4 +1,7 @@
-/** Streams the events of one run. The reader pulls page by page from the leader, so nothing waits for a slow one. */
+/**
+ * FollowRun: streams the output, progress and state changes of one run (an enqueued job). It pulls page by page from the partition's leader
+ * as the reader takes them, so a slow reader holds nothing up.
+ */
 import { ResultState } from '@millrace/proto/v1/jobs';
 import type { FollowRunRequest, FollowRunResponse, Run } from '@millrace/proto/v1/runs';
 import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
@@ -62,7 +65,10 @@ class Pages {
     this.#requester = requester;
   }
 
-  /** A cursor keeps its reader with its run when a later one takes the id. It may be forged, so it leads to no run with another id. */
+  /**
+   * The first page. A reader with a cursor stays with its run, even if a later run has taken the id. The cursor may be forged, so its run
+   * must have the requested id.
+   */
   async first(target: Target): Promise<KeyedPage | Refusal> {
     if (target.id !== undefined && !isBelowAllKeys(this.#cursor.key)) {
       const run = await this.#find({ processInstanceKey: this.#cursor.key });
@@ -73,7 +79,7 @@ class Pages {
     return await this.#locate(target);
   }
 
-  /** Undefined: the signal has aborted. */
+  /** The page after `last`. It waits if there is nothing new. Undefined: the signal has aborted. */
   async behind(last: KeyedPage, signal: AbortSignal): Promise<KeyedPage | Refusal | undefined> {
     const [{ key }, { after }, { timers, random }] = [last, this.#cursor, this.#context];
     if (after >= last.last) {
@@ -106,7 +112,7 @@ class Pages {
     const reached = await reach('GET', target, this.#context, this.#requester, operations.followRun);
     if (isProblem(reached)) return reached === NO_HISTORY ? undefined : reached;
     const { open, ended, kept } = reached;
-    // The engine also tells of a run that the caller may only operate.
+    // The engine also answers a caller who may only operate, but without the input. Such a caller may not follow the run.
     if (open !== undefined) return open.input === undefined ? NO_RUN : open;
     return ended === undefined ? kept && runOfKept(kept) : runOfItem(ended);
   }
@@ -123,7 +129,7 @@ class Pages {
   async #ofInstance(key: bigint): Promise<KeyedPage | Refusal> {
     const page = await this.#read(key);
     if (!isMissing(page) || page === NO_RUN) return page;
-    // A result is also for those who may only operate.
+    // `getResult` also serves callers who may only operate, so the permission to read is checked first.
     const isLimited = this.#requester.caller?.grant(operations.followRun).limits !== undefined;
     const seen = isLimited ? await changeableInstance(key, operations.followRun, this.#context, this.#requester) : undefined;
     if (isProblem<Refusal>(seen)) return isMissing(seen) ? NO_RUN : seen;
@@ -140,7 +146,7 @@ class Pages {
   async #endOf(key: bigint, state: KeyedPage['state'], progress = lastProgress.initial): Promise<KeyedPage | Refusal> {
     const hasExpired = await hasOutputExpired(key, this.#context);
     if (isProblem<Refusal>(hasExpired)) return hasExpired;
-    // A page that begins behind the first output tells of a gap.
+    // `first: 2` tells the reader that output is missing.
     return { ...outputPage.complete({ state, hasEnded: true, progress, first: hasExpired ? 2 : 1 }), key, origin: 0n };
   }
 }

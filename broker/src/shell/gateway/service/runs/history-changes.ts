@@ -1,4 +1,8 @@
-/** Tells the watches of a gateway when a run has changed that may concern them. They share the queries, so an idle watch asks none. */
+/**
+ * Wakes the watches of a gateway (streams of the runs that match a filter) when a matching run may have changed. One shared *probe* polls
+ * the history for the last change of each partition, reads the changed runs, and wakes the watches whose filter fits their *traits* (tags,
+ * type, queue, state, tenant). So an idle watch makes no queries.
+ */
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Filter, Statistics } from '../../../downstream/read-model/queries.ts';
@@ -12,13 +16,13 @@ import { RunHistory } from './run-history.ts';
 import { cursorBehind } from './run-pages.ts';
 import { type Demands, demandsOf, traitsOf, WatchIndex } from './watch-index.ts';
 
-/** Only a history on this broker says when it has changed. The others are asked after this time, ms. */
+/** Only a history on this broker announces its changes. Others are polled after this time, ms. */
 const UNTOLD_MS = 500;
 /** Least time between two looks, ms. It is longer after changes that concerned no watch, because more of those are likely. */
 const PAUSE_MS = { usual: 25, unconcerned: 250 };
 /** A history that is cut off from its cluster looks quiet. So after this many looks without a change, a leader must answer. */
 const QUIET_POLLS_MAX = 30;
-/** Changed runs of a partition that are read to spare the watches their own queries. Of more, those queries cost less. */
+/** How many changed runs of a partition the probe reads. With more changes, it costs less to wake all watches and let them query. */
 const SHARED_RUNS = { perWatch: 100, perPage: 2_000, max: 50_000 };
 
 /** By partition. */
@@ -33,7 +37,7 @@ export interface News {
 
 interface Listener {
   readonly demands: Demands;
-  /** See {@link News}. Empty while it has none. */
+  /** Its pending news: by partition, the time of the earliest change that may concern it. Empty while there is none. */
   sinceMs: Map<number, number>;
   wake?: () => void;
 }
@@ -48,14 +52,17 @@ interface Change {
 interface Probe {
   /** The last answer that the listeners were told of. */
   found: LastChanges | Refusal;
-  /** That of the newest watch. */
+  /** The history as the newest watch's caller reads it. */
   history: RunHistory;
   readonly listeners: WatchIndex<Listener>;
-  /** By partition: the runs of its last millisecond with a change. That may get more, so each look reads them again, but they are no news. */
+  /**
+   * By partition: the runs that changed in the last millisecond read. That millisecond may get more changes, so it is read again, and these
+   * runs are skipped.
+   */
   readonly told: Map<number, ReadonlySet<string>>;
 }
 
-/** By {@link askerOf}. */
+/** The probes of each gateway, by the caller that they ask as ({@link askerOf}). */
 const probes = new WeakMap<ServiceContext, Map<string, Probe>>();
 
 /** A proxy must ask in its caller's name, because each cluster applies its own rules. A broker needs no name. */
@@ -108,7 +115,7 @@ function sinceEver(last: LastChanges): Map<number, number> {
 
 /** Ends with the last listener, or with a refusal. */
 async function keepAsking(probe: Probe, first: LastChanges, context: ServiceContext, onEnd: () => void): Promise<void> {
-  // Otherwise the next change of any run would wake all watches of the runs that have changed last, however long ago.
+  // Fills `told` first. Otherwise the next change of any run would wake the watches of the runs that changed last, however long ago.
   for (const { partition, timeMs } of first.values())
     notify(probe, new Map(first), await changesIn(probe, partition, timeMs, timeMs, SHARED_RUNS.perPage));
   for (let before = first, looks = 1, pauseMs = PAUSE_MS.usual; probe.listeners.all.size > 0; looks++) {
@@ -132,7 +139,7 @@ async function keepAsking(probe: Probe, first: LastChanges, context: ServiceCont
   onEnd();
 }
 
-/** Undefined as soon as one answers: the outage of some partitions must not hide the changes of the others. */
+/** Refuses if no leader answers. One answer is enough: the outage of some partitions must not hide the changes of the others. */
 async function silenceOfLeaders(context: ServiceContext): Promise<Refusal | undefined> {
   let silence: Refusal | undefined;
   for (const number of context.repairs.partitionNumbers()) {
@@ -143,7 +150,10 @@ async function silenceOfLeaders(context: ServiceContext): Promise<Refusal | unde
   return silence;
 }
 
-/** Returns whether a listener was concerned. `found` must be a new object: see {@link News}. */
+/**
+ * Wakes the concerned listeners, and returns whether there were any. `found` must be a new object, because watches share queries by its
+ * identity.
+ */
 function notify(probe: Probe, found: LastChanges, changes: readonly Change[]): boolean {
   const { listeners } = probe;
   probe.found = found;

@@ -1,4 +1,8 @@
-/** What the retry of a run that has ended takes over: entries, outcomes and messages. */
+/**
+ * Builds the journal for the retry of a run (an enqueued job) that has ended. The journal records the steps, sleeps, waits and calls of its
+ * handler. The retry keeps the entries that need not run again, the outcomes of called jobs, and the messages of the run's mailbox. *Marks*
+ * are bookkeeping entries, and a *fan-out* is a call of many jobs. A run whose steps were *undone* (compensated) keeps no steps.
+ */
 
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
 import { keepsChildrenOf } from '../../../../core/engine/runs/kept-children.ts';
@@ -21,7 +25,7 @@ type Timeless = Omit<Stored, 'startTime' | 'endTime'>;
 
 const cannot = (problem: string): Refusal => refuse(status.FAILED_PRECONDITION, problem);
 
-/** The entries that the state keeps, as the history would have them. Their job has an empty key. */
+/** Converts the entries of a failed run in the partition's state to the form that the history has. Their job key is empty. */
 export function entriesOfKept({ entries }: KeptRun): readonly Stored[] {
   return entries.map((entry, index) => ({
     ...entry,
@@ -45,7 +49,9 @@ export function wasUndone(entries: readonly Stored[]): boolean {
   return entries.some((entry) => hasForm(entry, 'UNDOING'));
 }
 
-/** The entries that stay, and then the marks that do and the messages of the mailbox, which have the occurrence 0. */
+/**
+ * The journal of a retry: the entries that are kept, and then the kept marks and the messages of the mailbox, which have the occurrence 0.
+ */
 export function journalOf(
   run: Pick<Item<'runs'>, 'jobKey'> & { readonly wasCutOff?: boolean },
   entries: readonly Stored[],
@@ -91,7 +97,7 @@ function settledOf(entries: readonly Stored[]): readonly Stored[] {
     .sort((one, other) => (one.order ?? 0) - (other.order ?? 0));
 }
 
-/** Those that were received, and then the unread ones. */
+/** The messages for the retry's mailbox: those that these entries have received, and then the unread ones. */
 function messagesOf(settled: readonly Stored[], entries: readonly Stored[]): readonly Stored[] {
   return [
     ...settled.filter((entry) => hasForm(entry, 'RECEIVE') && entry.state === 'COMPLETED'),
@@ -182,7 +188,7 @@ function wireEntry(entry: Timeless): KeptRow {
       entry.state === 'FAILED'
         ? { type: entry.failureType ?? '', message: entry.failureMessage ?? '', code: entry.failureCode ?? '' }
         : undefined,
-    // An UndoEntry and a receive have it as false, which tells them from a step and a wait.
+    // An undo and a receive have `false` here, which tells them from a step and a wait.
     hasUndo: hasForm(entry, 'UNDO') || hasForm(entry, 'RECEIVE') ? false : hasForm(entry, 'UNDOABLE') || undefined,
     fanOut: hasForm(entry, 'FAN_OUT') ? FanOut.create() : undefined,
     wait: isWait(entry) ? { messageName: entry.target ?? '', correlationKey: entry.correlationKey ?? '' } : undefined,

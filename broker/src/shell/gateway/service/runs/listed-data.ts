@@ -1,4 +1,4 @@
-/** Reads the inputs and results for a page of a list. */
+/** Reads the inputs and results of the runs on one page of a list, and cuts the page short so that it fits into a response. */
 import type { Run } from '@millrace/proto/v1/runs';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -6,7 +6,10 @@ import type { KeptRun } from '../commands/failed-runs.ts';
 import type { Refusal } from '../requests/refusal.ts';
 import type { RunHistory } from './run-history.ts';
 
-/** A page ends before the run whose data would exceed this, unless that is its first. With the rest of the runs, it fits into a message. */
+/**
+ * A page ends before the run whose data would exceed this, unless that is its first run. The rest of a message is left for the other
+ * fields.
+ */
 const PAGE_DATA_BYTES_MAX = 1024 * 1024;
 /** Runs whose data is read with one query. What lies behind the end of the page is read in vain. */
 const READ_TOGETHER = 25;

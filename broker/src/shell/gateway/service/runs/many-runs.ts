@@ -1,4 +1,8 @@
-/** Lists, counts, cancels and retries the runs of a filter. A call does one page, so nothing is stored, and its caller sets the pace. */
+/**
+ * Lists, counts, cancels and retries the runs (enqueued jobs) that match a filter. A call handles one page, so nothing is stored, and its
+ * caller sets the pace. Runs come from the history. Failed runs that the history lacks come from the *state* of the partitions, which keeps
+ * them.
+ */
 
 import * as wire from '@millrace/proto/v1/runs';
 import { JOB_TYPE_LENGTH_MAX, TIME_MS_MAX } from '../../../../core/protocol/gen/bounds.ts';
@@ -30,9 +34,9 @@ import { isSuperseded, supersededAmong } from './superseded-runs.ts';
 
 const LISTED_DEFAULT = 100;
 const LISTED_MAX = 500;
-/** A tenant has no more. */
+/** Most job types in a filter. No tenant can have more. */
 const FILTER_TYPES_MAX = 1_000;
-/** A page of a list must fit into a message. */
+/** Errors are cut to this length, so that a page of a list fits into a message. */
 const ERROR_LENGTH_MAX = 4_000;
 /** The runs of one call, and how many of them are under way together. */
 export const CHANGED = { limit: 500, atOnce: 250 };
@@ -132,8 +136,9 @@ export async function countRuns(
 }
 
 /**
- * Runs that nobody has called come first, because a canceled child would wake its caller. Of those the newest come first, so a sequence
- * starts none of them, and runs that are enqueued meanwhile stay. The children that are left follow, each before those that it has called.
+ * Cancels one page. Root runs come first, because a canceled child would wake the run that called it. Among them the newest come first, so
+ * that no waiting run of a sequence gets its turn, and runs that are enqueued meanwhile stay. The remaining children follow, each before
+ * those that it has called.
  */
 export async function cancelRuns(
   { filter: given = NO_FILTER, pageToken, pageSize, only }: wire.CancelRunsRequest & Narrowed,
@@ -164,7 +169,8 @@ export async function cancelRuns(
     if (isProblem(ofCaller) && !SKIPPED.has(ofCaller.code)) return ofCaller;
     if (spared.has(run)) return false;
     if (haveMoved || (run.parentProcessInstanceKey !== null && run.state === 'FAILED' && !isForFailed)) {
-      // An earlier page may have canceled it, or its caller, and a second cancellation would give up its failed undo.
+      // An earlier page may have canceled the run or its parent. If it is undoing its steps, a second cancellation would abandon a failed
+      // undo.
       const now = await askEngine('GET', { processInstanceKey: BigInt(run.processInstanceKey), states }, context, requester);
       if (isProblem(now)) return now;
       if (now.run?.undoing === true) return false;
@@ -188,8 +194,8 @@ export async function cancelRuns(
 type RetryRequest = wire.RetryRunsRequest & Narrowed & { readonly fromStep?: string };
 
 /**
- * The oldest come first, so a sequence keeps its order. Those are the runs that the history no longer has. A run that a later one with
- * its id has superseded is skipped.
+ * Retries one page. The oldest runs come first, so a sequence keeps its order: first those that only the state has, then those of the
+ * history. A run is skipped if a later run with its id has superseded it.
  */
 export async function retryRuns(
   request: RetryRequest,
@@ -204,7 +210,7 @@ export async function retryRuns(
   const refused = refuseWithoutHistory(wanted.filter, context);
   if (refused !== undefined) return refused;
   const history = new RunHistory(context, operations.retryRuns, requester);
-  // They are noted first, so that the history does not offer a run of the state that has failed again.
+  // The newest keys are fixed first, so that the history does not offer the retry of a run from the state if that fails again.
   const lastKeys = pageToken === '' && hasHistory(context) ? await history.lastKeys() : pageToken.split(' ').slice(1);
   if (isProblem<Refusal>(lastKeys)) return lastKeys;
   const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
@@ -251,7 +257,7 @@ async function retryInHistory(
     ? refusalOfReadable(filter, operations.retryRuns, context, requester)
     : refusalOfAll(runs, context, requester));
   if (refused !== undefined) return refused;
-  // This is how the web page retries a single open run.
+  // The web page retries a single open run by this call. That run is retried even if it is superseded.
   const isSingle = only?.processInstanceKey?.$in.length === 1 && runs[0]?.isOpen === true;
   const superseded = await supersededAmong(history, new FailedRuns(context, operations.retryRuns, requester), isSingle ? [] : runs, filter);
   if (isProblem<Refusal>(superseded)) return superseded;
@@ -259,7 +265,7 @@ async function retryInHistory(
   const retry = async (run: Run): Promise<Outcome> => {
     if (superseded.has(run)) return false;
     if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
-    // The id can tell of a later run that the history of another partition has let expire.
+    // The state is preferred: it can know of a later run with the id that the history of another partition has let expire.
     const ofState = run.state === 'FAILED' ? await retryKept(run.processInstanceKey, fromStep, context, requester) : undefined;
     if (ofState !== undefined) return ofState;
     const key = await restartEnded(run, { fromStep }, history, context, requester);
@@ -268,7 +274,7 @@ async function retryInHistory(
   return await changePage(found, context, (slice) => changeEach(sequencesOf(slice), atOnce, retry));
 }
 
-/** The children that have inherited all of `tags`. Such tags select the caller, so the child stays if the caller does. */
+/** The children whose parent also has all of `tags`. They have inherited the tags, so they are not canceled unless their parent is. */
 async function heirsOfTags(history: RunHistory, runs: readonly Run[], tags: readonly string[]): Promise<ReadonlySet<Run> | Refusal> {
   const $in = [...new Set(runs.flatMap((run) => run.parentProcessInstanceKey ?? []))];
   const callers = tags.length === 0 || $in.length === 0 ? [] : await history.all({ processInstanceKey: { $in }, tags }, $in.length);
@@ -277,7 +283,9 @@ async function heirsOfTags(history: RunHistory, runs: readonly Run[], tags: read
   return new Set(runs.filter((run) => keys.has(run.parentProcessInstanceKey)));
 }
 
-/** For a filter that matches no run which the caller may change: "0 runs" would hide that the runs which they see stay. */
+/**
+ * For a filter that matches no run which the caller may change: refuses if it matches runs that they may read, which "0 runs" would hide.
+ */
 export async function refusalOfReadable(
   filter: Filter<'runs'>,
   operation: Operation,
@@ -290,7 +298,7 @@ export async function refusalOfReadable(
   return isProblem<Refusal>(runs) ? runs : runs[0] && refusalOfScope(operation, caller, runs[0].tenantId, runs[0].processDefinitionId);
 }
 
-/** What the engine refuses even for a look must not count as skipped runs. */
+/** Reads the first run from the engine. If even that is refused, the call fails, instead of counting all runs as skipped. */
 async function refusalOfAll([first]: readonly Run[], context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
   const answer =
     first && (await askEngine('GET', { processInstanceKey: BigInt(first.processInstanceKey), states: ALL_STATES }, context, requester));
@@ -366,7 +374,7 @@ export function filterOf(
     isEndUnknown: false,
     ...(queue !== undefined && { queue }),
     ...(beforeMs !== undefined && { startDate: { $lt: dateOf(beforeMs) } }),
-    // This follows from the states, and has an index.
+    // This is implied by the states, and is added because it has an index.
     ...(!hasEnded && { isOpen: true }),
   };
 }

@@ -1,6 +1,7 @@
 /**
- * Reads the history so that a run which moves counts once. Each partition answers for itself, so both may have the run as an open one,
- * or the source has given it up and the history of the target lacks it yet.
+ * Reads runs (enqueued jobs) from the history so that one which is moving between partitions counts once. Each partition has its own
+ * history, so during a move both may show the run as open, or neither may. After a read, the partitions are therefore asked which instances
+ * have just left them, and the read is repeated without those former keys.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { keyLookup } from '../../../../core/protocol/values/instance-move.ts';
@@ -15,11 +16,11 @@ import { commandCodec } from '../requests/command-codec.ts';
 import type { Refusal } from '../requests/refusal.ts';
 import type { RunHistory } from './run-history.ts';
 
-/** Each read but the last has met further runs that move. In a drain there may be no end of those. */
+/** Most reads. Each repeat is caused by further runs that have moved, and while a partition or cluster is drained that may never stop. */
 const READS_MAX = 5;
-/** With more instances under way, no read would be free of them. */
+/** With more instances moving, no read would be free of them, so the result is returned as it is. */
 const LEAVING_MAX = 1_000;
-/** Time for the way of a query to its partition, ms. A slower query may have missed a move. */
+/** The time allowed for a query to reach its partition, ms. A slower query may have missed a move. */
 const WAY_MS = 1_000;
 
 export const leavingAt: CommandRpc<LeavingQuery, LeavingAnswer> = {

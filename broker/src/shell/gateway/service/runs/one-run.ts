@@ -1,4 +1,7 @@
-/** Gets, cancels and retries one run. The engine is asked first, then the history, and last the failed runs that the state keeps. */
+/**
+ * Gets, cancels and retries one run (an enqueued job). The engine, which has the open runs, is asked first. Then comes the history, and
+ * last the failed runs that partitions keep in their state. A retry or a move gives a run a new key, which is followed.
+ */
 
 import * as wire from '@millrace/proto/v1/runs';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/bpmn/lifecycle/new-instance.ts';
@@ -29,7 +32,7 @@ import { isFailureSuperseded } from './superseded-runs.ts';
 
 /** Most moves and retries of one run that are followed. */
 export const KEYS_MAX = 1_000;
-/** Only the history has the progress and the start. A run is answered without them if that lags more, ms. */
+/** Longest wait for the history, which alone has the progress and the start time. If it lags more, the run is answered without them, ms. */
 const PROGRESS_WAIT_MS = 1_000;
 
 const NOT_OPEN = refuse(status.NOT_FOUND, 'Expected a run that has not ended, but there is none');
@@ -41,16 +44,16 @@ const NO_RUN_TO_RETRY = refuse(
 
 const OPERATIONS = {
   GET: operations.getRun,
-  /** A GET that is content with `whole`. */
+  /** A GET that ends as soon as the leader has answered with the complete run. */
   READ: operations.getRun,
   CANCEL: operations.cancelRun,
   RETRY: operations.retryRun,
   RETRY_WITH: operations.retryRunWith,
 };
 
-/** It has no member if there is no such run. */
+/** Where a run was found. All members are absent if there is no such run. */
 interface Reached {
-  /** The leader knows all of it, whether it is open or has just completed. */
+  /** The complete run, if the leader knows all of it, whether it is open or has just completed. */
   readonly whole?: wire.Run | undefined;
   /** The engine has it, and has run the command. */
   readonly open?: wire.Run;
@@ -85,7 +88,7 @@ async function withoutOutputs(
     const answer = await withInputAndResult(ended, (await withPartsRead(ended, context, requester)) ?? history);
     return await withUnreadMessages(answer, context, requester);
   }
-  // The engine also tells of a run that the caller may only operate.
+  // The engine also answers a caller who may only operate, but without the input. Such a caller may not read the run.
   return open?.input === undefined ? {} : { run: await withReports(open, history) };
 }
 
@@ -169,7 +172,10 @@ export async function retryRunWith(
   return isProblem(key) ? key : { run: await restartedRun(key, old, context, requester) };
 }
 
-/** Whoever retries a run may have seen it before another call or a later run did its work. `namesState`: the call expects this state. */
+/**
+ * Refuses a plain retry that would repeat finished work: the run has not failed, or a later run with its id has superseded it. The caller
+ * may have seen an older state. `namesState`: the call names the state that it expects, so it means to repeat the run.
+ */
 async function refuseRepetition(
   { key }: wire.Run,
   ended: Item<'runs'> | undefined,
@@ -191,7 +197,9 @@ async function refuseRepetition(
   );
 }
 
-/** It has started, so these looks must not fail the call. A quick run has ended by now, and only the history has it. */
+/**
+ * The new run, for the response. It has started, so a failed lookup must not fail the call. A quick run may be only in the history by now.
+ */
 async function restartedRun(key: bigint, old: wire.Run, context: ServiceContext, requester: Requester): Promise<wire.Run> {
   const held = await askEngine('GET', { processInstanceKey: key }, context, requester);
   if (!isProblem(held) && held.run !== undefined) return await changedRun(held.run, readableOf(held, requester), context, requester);
@@ -243,7 +251,7 @@ export function targetOf(ref: wire.RunRef | undefined, context: ServiceContext):
   return isProblem(tenantId) ? tenantId : { type, id, tenantId, sequence };
 }
 
-/** Gives the engine a command for the run, under the key that it has now. */
+/** Submits a command for the run, under the key that it has now, and says where the run was found. */
 export async function reach(
   intent: keyof typeof OPERATIONS,
   first: Named | Refusal,
@@ -284,12 +292,12 @@ function isMissed(found: Reached | bigint | Refusal, intent: keyof typeof OPERAT
   return typeof found !== 'bigint' && !isProblem(found) && (intent === 'CANCEL' || (found.ended ?? found.kept) === undefined);
 }
 
-/** A command takes only the cluster's rules along, and those of a proxy may be narrower. */
+/** The command was limited only by the cluster's access rules. Those of a proxy may be narrower, so they are applied here. */
 function readableOf({ whole }: RunAnswer, { caller }: Requester): wire.Run | undefined {
   return whole && !refusalOfScope(operations.getRun, caller, whole.tenantId, jobProcessId(whole.type)) ? whole : undefined;
 }
 
-/** Looks for a run that the engine does not have as an open one. A key: it goes on with that one. */
+/** Looks for a run that the engine does not have as an open one. If the result is a key, the run continues under that key. */
 async function behindEnd(target: Target, history: RunHistory, failedRuns: FailedRuns): Promise<Reached | bigint | Refusal> {
   const item = await inHistory(target, history);
   const found = isProblem<Refusal>(item) ? undefined : item;
@@ -309,7 +317,7 @@ export async function inHistory(
   history: RunHistory,
 ): Promise<Item<'runs'> | Refusal | undefined> {
   if (processInstanceKey !== undefined) return await history.byKey(processInstanceKey);
-  // With the process in place of the type, SQLite would choose its index and not that of the ids.
+  // The filter names the type and not its process id, because SQLite would then choose the index of processes over that of the ids.
   const filter = { type, businessId: id, tenantId, parentProcessInstanceKey: { $exists: false } };
   const page = await history.search({ filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit: 1 } });
   return isProblem<Refusal>(page) ? page : page.items.find(({ hasLostId, isSuperseded }) => !hasLostId && !isSuperseded);

@@ -1,4 +1,8 @@
-/** Starts a run again that has ended. It is enqueued anew, and its old key then leads to the new one. */
+/**
+ * Retries a run (an enqueued job) that has ended. It reads the run's input, options and journal, from the failed runs in the partition's
+ * *state* or else from the history, and enqueues a new run with them. LINK then points the old key to the new one. A failed run can still
+ * get messages, so it is first *sealed* against further ones, and unsealed if the retry certainly did not start.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { EnqueueJobRequest, EnqueueJobResponse, IfExists } from '@millrace/proto/v1/jobs';
@@ -68,7 +72,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
       inSequence,
       retryOf: formerKey,
       firstEnqueuedAt: Number(firstEnqueuedAtMs),
-      // The retries of a schedule's runs form a sequence, whose default must not replace their own.
+      // The retries of a schedule's runs form a sequence. The default of sequences must not replace what the run had.
       failsWhenExhausted: job.options?.failWhenExhausted === true,
       ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER',
     } as const;
@@ -137,7 +141,7 @@ async function start(source: Source, change: Change, context: ServiceContext, re
   return await (run.idInSequence === '' ? enqueue() : takeIdInSequence(source, enqueue, context, requester));
 }
 
-/** What the caller of a run has left to a worker's definition stays so in its retry. */
+/** Options that the original call has left to the worker's job definition stay unset in the retry. */
 function leftUnset({ unsetOptions }: JobOptions): object {
   return {
     ...((unsetOptions & UNSET.attempts) !== 0 && { attempts: undefined }),
@@ -146,7 +150,10 @@ function leftUnset({ unsetOptions }: JobOptions): object {
   };
 }
 
-/** The new run takes the id at the owner of the sequence. A former owner may still keep it for the old one, under its first key. */
+/**
+ * For a run with an id within a sequence. The new run takes the id in the partition that the sequence is routed to now. A reservation of
+ * the id for the old run may be left from an earlier routing, and is freed.
+ */
 async function takeIdInSequence(
   { key, run: { type, tenantId, businessId, idInSequence } }: Source,
   enqueue: () => Promise<EnqueueJobResponse | Refusal>,
@@ -181,7 +188,9 @@ async function link(
   return isProblem(linked) ? linked : await unlessOvertaken(started, change, context, requester);
 }
 
-/** The open run of an id may be a retry on another partition than the old run, whose call was cut short before the link. */
+/**
+ * Completes a retry that was interrupted before its LINK: the open run of an id may be such a retry, in another partition than the old run.
+ */
 export async function linkOpenRetry(target: Target, context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
   const found = await askEngine('GET', target, context, requester);
   if (isProblem(found)) return cutShort(found.problem);
@@ -196,7 +205,7 @@ function cutShort(cause: string): Refusal {
   return refuse(status.UNAVAILABLE, `the retry was cut short, so repeat it: ${cause}`);
 }
 
-/** Resolves with the new key, unless an earlier call has started the run and it cannot be seen to have the input of this one. */
+/** Resolves with the new key. Refuses if an earlier call has started the run, unless that run visibly has the input of this call. */
 async function unlessOvertaken(
   { processInstanceKey, repeated }: EnqueueJobResponse,
   { input }: Change,
@@ -219,7 +228,10 @@ export async function keptForRetry(key: string, context: ServiceContext, request
   return isProblem<Refusal>(kept) || kept?.nextKey === undefined ? kept : undefined;
 }
 
-/** Resolves with the new key. It seals the mailbox, because a message that came after its read would stay behind. */
+/**
+ * Retries a failed run of the state, and resolves with the new key. It seals the mailbox, because a later message would not reach the
+ * retry.
+ */
 export async function restartKept(kept: KeptRun, change: Change, context: ServiceContext, requester: Requester): Promise<bigint | Refusal> {
   const first = sourceInState(kept, change);
   if (isProblem(first)) return first;
@@ -240,7 +252,9 @@ export async function restartKept(kept: KeptRun, change: Change, context: Servic
   return started.isUnwritten === true || !IN_DOUBT.has(started.code) ? await unsealed(started) : started;
 }
 
-/** Resolves with the new key. The state is preferred: only that has the later messages, and the history changes some texts. */
+/**
+ * Resolves with the new key. The state is preferred: only it has messages that came after the end, and the history alters some characters.
+ */
 export async function restartEnded(
   run: Item<'runs'>,
   change: Change,
@@ -315,7 +329,7 @@ async function sourceInHistory(run: Item<'runs'>, { fromStep, input }: Change, h
 /** What the history stores in names in place of NUL and of half a surrogate pair. */
 const SUBSTITUTES = /[\u2400\ufffd]/;
 
-/** Says why the history cannot give back what the handler has got. */
+/** Says why the history cannot reproduce the input that the handler got. Undefined if it can. */
 function lossOf({ input, checkpoint, resultKey }: RunVariables, { jobKey }: Item<'jobs'>): string | undefined {
   if (resultKey !== undefined && resultKey < BigInt(jobKey)) return `its result has replaced the variable '${RESULT_VARIABLE}'`;
   const names = [input, checkpoint].flatMap((text) => (SUBSTITUTES.test(text) ? [...documentEntries(text).keys()] : []));

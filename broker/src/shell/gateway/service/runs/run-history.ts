@@ -1,4 +1,7 @@
-/** Reads runs from the history for one call, as far as its caller may see them, and with all that was confirmed before. */
+/**
+ * Reads runs (enqueued jobs) from the history for one call, limited to what its caller may see. Unless a method says otherwise, it first
+ * waits until the history has all writes that were confirmed before.
+ */
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
 import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
@@ -21,7 +24,7 @@ const PARTS_MAX = 1_000_000;
 /** What is read ahead at most: items of one collection and partition, and characters in all values. */
 const READ_AHEAD_MAX = 5_000;
 const READ_AHEAD_LENGTH_MAX = 8 * 1024 * 1024;
-/** Jobs are last: see {@link RunHistory.partsOf}. */
+/** The collections that hold the data of a run. Jobs are read last: if one is still there, the run was not deleted during the reads. */
 const PARTS = ['journalEntries', 'variables', 'jobs'] as const;
 
 type Part = (typeof PARTS)[number];
@@ -210,7 +213,10 @@ export class RunHistory {
     return true;
   }
 
-  /** They are empty once the history has deleted the run. So read its jobs last: it has at least one. */
+  /**
+   * The variables, jobs or journal entries of a run. They are empty once the history has deleted it. To detect that, read its jobs last:
+   * every run has one.
+   */
   partsOf<C extends Part>(collection: C, { processInstanceKey }: Item<'runs'>): Promise<readonly Item<C>[] | Refusal> {
     const known = this.#readAhead.get(`${collection} ${processInstanceKey}`);
     if (known !== undefined) return Promise.resolve(known as readonly Item<C>[]);

@@ -1,4 +1,7 @@
-/** The commands with which a gateway reads the output of a run, and waits for more. */
+/**
+ * Reads the output of a run (an enqueued job), the numbered items that its handler emits, and waits for more. Output is grouped in *parts*,
+ * each closed by the journal entry that follows it. A *discard* item withdraws a part, or marks a gap.
+ */
 
 import type { LastOutputs } from '@millrace/proto/v1/runs';
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
@@ -81,14 +84,17 @@ function pageOf(answer: OutputAnswer | Refusal): KeyedPage | Refusal {
 /** Follows moves. NOT_FOUND if the engine has nothing that the caller may see. */
 export async function readOutput(key: bigint, after: number, context: ServiceContext, requester: Requester): Promise<KeyedPage | Refusal> {
   const page = pageOf(await submitCommand(outputByKey, { processInstanceKey: key, after: BigInt(after), seen: '' }, context, requester));
-  // A command takes only the cluster's rules along, and those of a proxy may be narrower.
+  // The command was limited only by the cluster's access rules. Those of a proxy may be narrower, so they are applied here.
   const isHidden = !isProblem<Refusal>(page) && refusalOfScope(operations.followRun, requester.caller, page.tenantId, page.bpmnProcessId);
   return isHidden ? NO_RUN : page;
 }
 
 const waits = new SharedWaits<KeyedPage | Refusal>();
 
-/** Waits for more than a reader has. Readers share it, so the caller must have read the run before. Undefined: the signal has aborted. */
+/**
+ * Waits until the run has more than the reader has seen. Readers share the wait, which checks no permission, so the caller must have read
+ * the run before. Undefined: the signal has aborted.
+ */
 export function nextOutput(
   { key, after, seen }: { readonly key: bigint; readonly after: number; readonly seen: string },
   context: ServiceContext,
@@ -106,8 +112,8 @@ export async function lastOutputs(key: bigint, context: ServiceContext, requeste
 }
 
 /**
- * The output of an ended run that a retry with this journal does not emit again, as a JSON list; empty without any. It has the newest
- * that fits into `bytesMax`, behind a discard if earlier output is missing. It checks no permission.
+ * The output that a retry must take over from an ended run, because it skips the code that emitted it. A JSON list, or empty if there is
+ * none. It has the newest items that fit into `bytesMax`, after a discard if earlier output is missing. It checks no permission.
  */
 export async function keptOutput(
   key: bigint,
@@ -128,7 +134,8 @@ export async function keptOutput(
   const discarded = new Set(items.filter(isDiscard).map(({ part }) => part));
   const [entries, steps] = [new Set(journal.map(entryHash)), new Set(journal.map(({ name }) => name))];
   const hasCheckpoint = checkpoint !== '' && checkpoint !== '{}';
-  // A part is not listed if it is an early one of many, or precedes a checkpoint.
+  // Whether the retry skips an item's code: it does if it keeps the entry that closed the part. Early parts of many, and those before a
+  // checkpoint, are not listed, and are judged by their step.
   const isSkipped = ({ part, step }: OutputItem): boolean =>
     closers.has(part) ? entries.has(closers.get(part) ?? OPEN) : hasCheckpoint || part === 0 || step === '' || steps.has(step);
   const texts = items

@@ -1,4 +1,8 @@
-/** Finds the next page of a list, or of a call that changes many runs. All that the next call must know is in the page token. */
+/**
+ * Finds the next page of runs (enqueued jobs) for a list, or for a call that cancels or retries many. All that the next call must know is
+ * in the page token. That includes `lastKeys`, the newest key of each partition at the start, which keeps later runs out. A run that moves
+ * to another partition meanwhile *arrives* there with a higher key, so such runs are handled at the end.
+ */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -7,7 +11,7 @@ import { BAD_TOKEN, type Refusal, refuse } from '../requests/refusal.ts';
 import { hasArrivals, type PlacedRuns, pageOfArrived, placedAsFound, searchInFormerPlaces, upTo } from './arrived-runs.ts';
 import type { RunHistory } from './run-history.ts';
 
-/** For runs that are large, or wait for each other. */
+/** The page size and the concurrency for retries of runs that are large, or that wait for each other. */
 export const RETRIED_SLOWLY = { limit: 100, atOnce: 10 };
 
 export const NEWEST_FIRST = [{ field: 'startDate', order: 'DESC' }] as const;
@@ -24,7 +28,7 @@ type Run = Item<'runs'>;
 export interface RunPage {
   readonly runs: readonly Run[];
   readonly nextPageToken: string;
-  /** The token that goes on behind some of the runs. Without it, the page cannot be cut short. */
+  /** Returns the token that continues after some of the runs. Without it, the page cannot be cut short. */
   readonly tokenBehind?: (runs: readonly Run[]) => Promise<string | Refusal>;
   /** Set if only so many of the runs may be changed together. */
   readonly atOnce?: number;
@@ -33,8 +37,8 @@ export interface RunPage {
 }
 
 /**
- * Pages through the roots, the children, and the runs that have moved meanwhile. The token has a cursor, the phase, and the newest keys
- * at the start. They end the second phase although callers start new children.
+ * Pages through the root runs, then the runs that others have called (children), then those that have moved meanwhile. The token has a
+ * cursor, the phase, and the newest keys at the start, which end the second phase even while parents start new children.
  */
 export async function pageToCancel(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
   if (token.startsWith(OF_ARRIVED)) return await arrivedPage(history, filter, token, limit, false);
@@ -64,7 +68,10 @@ async function firstTokenToCancel(history: RunHistory, filter: Filter<'runs'>): 
   return [NO_CURSOR, children.items.length > 0 && lastKeys.length > 0 ? 'roots' : 'onlyRoots', ...lastKeys].join(' ');
 }
 
-/** Finds as many runs as one call has the time and the memory for. The token has the newest keys, so a run that fails again is left. */
+/**
+ * Finds as many runs as one call has the time and the memory for. The token has the newest keys, so a retry that fails again is not retried
+ * once more.
+ */
 export async function pageToRetry(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
   const page = await (token.startsWith(OF_ARRIVED)
     ? arrivedPage(history, filter, token, limit, true)
@@ -104,7 +111,7 @@ export async function newestPage(
   return pageOf(history, placedAsFound(found), { sort: NEWEST_FIRST, limit: page.limit }, (cursor) => tokenOfList(cursor, lastKeys));
 }
 
-/** Base64 ends at the first `=`, so a gateway of the last release reads only the cursor. */
+/** The separator begins with `=`, where Base64 decoding stops, so a gateway of the previous release still reads the cursor. */
 function tokenOfList(cursor: string, lastKeys: readonly string[]): string {
   return lastKeys.length === 0 ? cursor : [cursor, ...lastKeys].join(KEYS_OF_LIST);
 }
@@ -128,7 +135,7 @@ export async function laterPage(history: RunHistory, filter: Filter<'runs'>, tok
     : refuse(status.ABORTED, 'runs have moved during this list, and the history no longer has their former places: list them again');
 }
 
-/** Its token is empty behind the last page. */
+/** Makes a `RunPage` of a search result. Its token is empty after the last page. */
 export function pageOf(
   history: RunHistory,
   { page, runs }: PlacedRuns,
@@ -151,7 +158,7 @@ export function pageOf(
   };
 }
 
-/** The last page, unless a run has moved since the call began. */
+/** Makes this page the last, unless a run has moved since the call began. Then its token leads to the moved runs. */
 async function beforeArrived(
   history: RunHistory,
   filter: Filter<'runs'>,

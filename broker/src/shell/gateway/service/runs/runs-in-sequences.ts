@@ -1,4 +1,7 @@
-/** Finds a run by an id within a sequence. The engine knows such an id only together with its sequence, so the history is asked. */
+/**
+ * Finds a run (an enqueued job) by its id when it is in a *sequence*, a named series of runs that go one at a time. Such a run is routed by
+ * its sequence, so the engine cannot find it by the id alone, and the history is asked.
+ */
 import type { RunRef } from '@millrace/proto/v1/runs';
 import { SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -26,7 +29,10 @@ export async function keyInSequence(named: Named, history: RunHistory): Promise<
   return isProblem<Refusal>(page) ? page : page.items[0] && BigInt(page.items[0].processInstanceKey);
 }
 
-/** The open run with the id in any sequence. `waitMs`: how long the history gets to catch up. Without it, that has just happened. */
+/**
+ * The open run with the id in any sequence. `waitMs`: how long the history gets to catch up. Without it there is no wait, because the
+ * caller has just waited.
+ */
 export async function keyInAnySequence(named: Named, history: RunHistory, waitMs?: number): Promise<bigint | Refusal | undefined> {
   const filter = { ...withId(named), businessId: { $like: `${SEQUENCE_PREFIX}*` }, isOpen: true };
   const page = await history.search({ filter, page: { limit: 2 } }, waitMs !== undefined, waitMs);

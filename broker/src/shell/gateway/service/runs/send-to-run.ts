@@ -1,4 +1,8 @@
-/** Sends a message to a run, wherever that is now. */
+/**
+ * SendToRun: puts a message into the mailbox of a run (an enqueued job), named by key or by id, wherever the run is now. With `orEnqueue`,
+ * it starts a run if there is none. An id is routed to one partition, its *owner*, which knows the run that *holds* the id. It does not
+ * know runs in a sequence, or failed runs from before a change of the routing, so those are searched separately.
+ */
 
 import { RunRef, SendToRunRequest, SendToRunResponse } from '@millrace/proto/v1/runs';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
@@ -26,9 +30,9 @@ import { RunHistory } from './run-history.ts';
 import { keyInAnySequence, keyInSequence, type Named } from './runs-in-sequences.ts';
 import { isSuperseded } from './superseded-runs.ts';
 
-/** A start may need a free id first, and then a definition. */
+/** Most tries with `orEnqueue`. A start may first need the id to be freed, and then the definition to be deployed. */
 const TRIES_MAX = 4;
-/** A run is started without a look into the sequences if the history lags more, ms. */
+/** If the history lags more than this, `orEnqueue` starts a run without checking whether a sequence has one with the id, ms. */
 const SEQUENCES_WAIT_MS = 1_000;
 const NO_REF = RunRef.create();
 const NO_RUN = refuse(
@@ -37,7 +41,7 @@ const NO_RUN = refuse(
 );
 const IGNORED = { requestId: '', requestPart: 0, lastingRequest: undefined, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
 
-/** It has the key of `ref` under the name that follows moves. If that is above 0, the id has led to it, and starts no run. */
+/** The request with its key as `processInstanceKey`, the member that is rewritten after a move. With a key above 0, no run is started. */
 type Sending = SendToRunRequest & { readonly processInstanceKey: bigint };
 type Result = SendToRunResponse | Refusal;
 
@@ -95,7 +99,7 @@ export const sendByKey: CommandRpc<Sending, SendToRunResponse> = {
   keyOf: ({ processInstanceKey }) => processInstanceKey,
 };
 
-/** A negative key in the response: nothing was sent, and the run with the opposite key holds the id. It has ended, or is elsewhere. */
+/** A negative key in the response: nothing was sent, and the run with the negated key holds the id. It has ended, or is elsewhere. */
 export const sendById: CommandRpc<Sending, SendToRunResponse> = {
   ...steps,
   name: 'SendById',
@@ -105,7 +109,7 @@ export const sendById: CommandRpc<Sending, SendToRunResponse> = {
 };
 
 export async function sendToRun(given: SendToRunRequest, context: ServiceContext, requester: Requester): Promise<Result> {
-  // Brokers of 0.6.0, to which it may be forwarded, let only this field reach a failed run.
+  // The name travels in `nameUnderEdition`: brokers of 0.6.0, to which the call may be forwarded, let only that field reach a failed run.
   const request = given.nameUnderEdition === undefined ? { ...given, name: '', nameUnderEdition: given.name } : given;
   const target = targetOf(request.ref, context);
   if (isProblem(target)) return target;
@@ -142,11 +146,11 @@ async function sendOutsideSequences(
   const here = await sendToOpen(request, target, context, requester);
   if (!isMissed(here) || !mayBeAway(target, context)) return here;
   const away = await sendToFailedAway(request, target, context, requester);
-  // It may just have been retried.
+  // The failed run may just have been retried, so the open runs are tried again.
   return isMissed(away) ? await sendToOpen(request, target, context, requester) : away;
 }
 
-/** Looks for the runs that the owner of the id does not know, and beside which it would start a second one. */
+/** Before `orEnqueue` starts a run: sends to a run with the id that the id's owner does not know, since that would get a duplicate. */
 async function sendToOtherThanHolder(
   request: SendToRunRequest,
   target: Target,
@@ -171,7 +175,9 @@ async function sendInSequence(request: SendToRunRequest, named: Named, context: 
   return await sendToOpen({ ...request, ref: { ...NO_REF, key }, orEnqueue: undefined }, { processInstanceKey: key }, context, requester);
 }
 
-/** A failed run stays where it is when its id gets another owner, which does not know of it. A proxy may learn of one during the call. */
+/**
+ * Whether a failed run with the id may be in another partition than the id's owner. In a proxy it always may: the fleet can grow meanwhile.
+ */
 function mayBeAway({ id }: Target, context: ServiceContext): boolean {
   const isAlone = 'router' in context && context.repairs.partitionNumbers().length === 1;
   return id !== undefined && !isAlone;
@@ -183,7 +189,7 @@ async function sendToFailedAway(request: SendToRunRequest, target: Target, conte
   if (isProblem(held)) return held;
   const kept = held.run === undefined ? await new FailedRuns(context, operations.sendToRun, requester).find(target) : undefined;
   if (isProblem<Refusal>(kept)) return kept;
-  // Also if it is at the owner of its id, which may change before the message gets there.
+  // A run that was found gets the message by key, even at the id's owner, because the owner may change before the message arrives.
   if (kept === undefined) return NO_RUN;
   // Any later run takes the id, also one that was canceled.
   const superseded = await isSuperseded(kept, operations.sendToRun, context, requester, { nextKey: { $exists: false } });
@@ -207,7 +213,7 @@ async function sendToOpen(request: SendToRunRequest, first: Target, context: Ser
   for (let keys = 0; keys < KEYS_MAX; keys++) {
     const { result, holderKey } = await sendOnce(request, target.processInstanceKey ?? 0n, context, requester);
     if (!isMissed(result)) return result;
-    // A repeat was sent to the run of its first try, and the id may have a new one.
+    // The repeat of a request was sent to the run of its first try, which has ended. The id may have a new run, so that binding is freed.
     if (keys === 0 && holderKey !== undefined && request.requestId !== '') {
       const ended = await askEngine('FREE', { ...target, requestId: request.requestId }, context, requester);
       if (isProblem(ended)) return ended;
@@ -233,7 +239,7 @@ async function sendOnce(
     context,
     requester,
   );
-  // The run is being retried.
+  // The run is being retried. UNAVAILABLE makes the client repeat the call.
   if (isProblem(result) && result.code === status.FAILED_PRECONDITION && result.reason?.name === 'NOT_WRITTEN')
     return { result: { ...result, code: status.UNAVAILABLE } };
   return isProblem(result) || result.key > 0n

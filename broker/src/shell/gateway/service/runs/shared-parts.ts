@@ -18,7 +18,10 @@ interface Group {
 /** The last group of each partition, by the caller, or by the gateway if that does not ask who calls. */
 const lastGroups = new WeakMap<object, Map<number, Group>>();
 
-/** A history that has read the variables and jobs of the run; undefined if the run must be read alone. One group is read at a time. */
+/**
+ * Returns a history that has the run's variables and jobs cached; undefined if the run must be read alone. Runs that arrive while one group
+ * is read form the next group.
+ */
 export async function withPartsRead(run: Item<'runs'>, context: ServiceContext, requester: Requester): Promise<RunHistory | undefined> {
   const [owner, partition] = [requester.caller ?? context, partitionOfKey(BigInt(run.processInstanceKey))];
   const groups = lastGroups.get(owner) ?? new Map<number, Group>();

@@ -1,6 +1,9 @@
-/** Remembers which runs the reader of a watch has, so that it is told only of the removals that concern it. */
+/**
+ * For a client that watches the runs of a filter: remembers which runs it was sent, so that it is told only of the removal of those. Memory
+ * is bounded, so in doubt a removal is sent.
+ */
 
-/** Beyond it, the run that has been quiet longest is forgotten. */
+/** Most runs that are remembered. Beyond it, the run that has been quiet longest is forgotten. */
 const RUNS_MAX = 10_000;
 
 export class ShownRuns {

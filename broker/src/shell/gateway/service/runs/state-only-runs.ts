@@ -1,4 +1,7 @@
-/** Finds the failed runs of a filter that only the state has, because the history is off, was lost, or has deleted them. */
+/**
+ * Finds the failed runs of a filter that the history lacks, because it is off, was lost, or has deleted them. Partitions also keep each
+ * failed run (an enqueued job) in their state, and this pages through those.
+ */
 import { type RunFilter, RunState } from '@millrace/proto/v1/runs';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -13,7 +16,10 @@ import { RunHistory } from './run-history.ts';
 
 /** Begins the page tokens of these runs. Alone, it stands for their first page. */
 export const OF_STATE = 'state:';
-/** A history dates its loss by the clock of its broker, and the time of a partition can be ahead of that. Milliseconds. */
+/**
+ * A margin on the time until which the history is incomplete. That time is by its broker's clock, and a partition's can be ahead.
+ * Milliseconds.
+ */
 const CLOCK_MARGIN_MS = 3_600_000;
 /** The pages of the state that one call reads without finding a run. */
 const EMPTY_PAGES_MAX = 20;
@@ -62,7 +68,7 @@ export async function stateOnlyRuns(
   const history = hasHistory(context) ? new RunHistory(context, operation, requester) : undefined;
   const untilMs = history === undefined ? Number.POSITIVE_INFINITY : await history.incompleteUntil();
   if (isProblem<Refusal>(untilMs)) return untilMs;
-  // A watch asks twice a second for what has just changed, and the history has that.
+  // A watch asks twice a second for recent changes only. The history has those, so the state need not be read.
   if (untilMs === undefined || untilMs < (wanted.endedSinceMs ?? 0)) return NO_RUNS;
   const walk = { isBackward: wanted.isBackward === true, endedUntilMs: history && BigInt(untilMs + CLOCK_MARGIN_MS) };
   const failedRuns = new FailedRuns(context, operation, requester);
@@ -87,7 +93,7 @@ async function unknownTo(history: RunHistory, runs: readonly KeptRun[]): Promise
 
 function matches({ key, view, tenantId, endedAt }: KeptRun, { filter, only, endedSinceMs = 0n }: Wanted): boolean {
   const { types, states: _failed, tags, queue, beforeMs, tenantId: wanted, ...others } = filter;
-  // A condition that was ignored would widen what is changed.
+  // A new field of the filter must not compile until it is handled here: an ignored condition would widen a bulk change.
   others satisfies Record<string, never>;
   return (
     tenantId === wanted &&

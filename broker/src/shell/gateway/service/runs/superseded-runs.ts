@@ -1,4 +1,8 @@
-/** Finds the runs that a retry must leave, because it would repeat finished work or bring back an old input. */
+/**
+ * Finds the runs (enqueued jobs) that a retry must skip, because a later run with the same id has *superseded* them. Retrying one would
+ * repeat finished work or bring back an old input. Later runs are looked for in the history, and in the failed runs that partitions keep in
+ * their state. A run in a *sequence* is stored under the sequence's name, and has its own id among its options.
+ */
 import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { unpackRunOptions } from '../../../../core/protocol/packed-run-options.ts';
@@ -23,17 +27,19 @@ export const LATEST_FIRST = [
   { field: 'processInstanceKey', order: 'DESC' },
 ] as const;
 
-/** `isSuperseded` stands for a later run that has completed or failed, and whose `keep` is over. */
+/**
+ * A canceled run counts, too, if it is marked `isSuperseded`: that stands for a later run that completed or failed, and has since expired.
+ */
 const NOT_CANCELED: Filter<'runs'> = { $or: [{ state: { $neq: 'CANCELED' } }, { isSuperseded: true }] };
 const HAS_BEGUN: Filter<'runs'> = { $or: [{ state: { $notIn: ['WAITING', 'DELAYED'] } }, { errorMessage: { $exists: true } }] };
 
 type Run = Item<'runs'>;
 
-/** Which later runs of its id supersede a run. Undefined: none does. */
+/** The conditions under which a later run with its id supersedes a run. Empty: any does. Undefined: none does. */
 function successorsOf({ state, isOpen }: Run, retried: Filter<'runs'>): readonly Filter<'runs'>[] | undefined {
   // A later run that has not begun may be waiting for the one with the incident.
   if (state === 'FAILED') return isOpen ? [NOT_CANCELED, HAS_BEGUN] : [NOT_CANCELED];
-  // Any later run does, as after `ifExists: 'replace'`.
+  // Any later run supersedes a canceled one, as after `ifExists: 'replace'`.
   if (state === 'CANCELED') return [];
   // The caller wants finished work repeated, but only one run can take the id.
   return state === 'COMPLETED' ? [retried] : undefined;
@@ -50,7 +56,7 @@ export async function supersededAmong(
   for (const run of runs) {
     const { type, tenantId, state, isOpen, businessId, parentProcessInstanceKey } = run;
     const $and = successorsOf(run, retried);
-    // A child has only its caller's id.
+    // A run that another has called has no id of its own, only that of its parent.
     if ($and === undefined || parentProcessInstanceKey !== null || namesOfRun(businessId ?? '').id === '') continue;
     const name = `${state} ${isOpen} ${type}`;
     const group = groups.get(name) ?? { filter: { type, tenantId, parentProcessInstanceKey: { $exists: false }, $and }, members: [] };
@@ -95,7 +101,7 @@ async function supersededInSequences(
   return superseded;
 }
 
-/** No other option is stored as a text. */
+/** Matches the id within the JSON of the options. That is safe, because no other option is stored as a string. */
 export function withIdInSequence(id: string): Filter<'runs'> {
   return { options: { $like: `*,${JSON.stringify(id).replace(/[*?\\]/g, '\\$&')}*` } };
 }
@@ -107,8 +113,8 @@ async function hasLaterInSequence(history: RunHistory, filter: Filter<'runs'>, i
 }
 
 /**
- * The same for a failed run of the state. Its partition knows of the later runs, unless one has moved or the id has a new owner.
- * `successors`: which of the later runs in the history count.
+ * Whether a failed run of the state is superseded. Its partition knows of the later runs, unless one has moved or the id is now routed
+ * elsewhere. `successors`: which of the later runs in the history count.
  */
 export async function isSuperseded(
   kept: KeptRun,
@@ -143,7 +149,7 @@ export async function isSuperseded(
   return isProblem<Refusal>(later) ? later : later.items.length > 0;
 }
 
-/** The same for the retry of one run that has ended as failed. `ended`: what the history has of it. */
+/** Whether one run that has ended as failed is superseded. `ended`: what the history has of it. */
 export async function isFailureSuperseded(
   key: bigint,
   ended: Run | undefined,
@@ -161,7 +167,10 @@ export async function isFailureSuperseded(
   return known.size > 0 || (await isSuperseded(kept, operation, context, requester));
 }
 
-/** Whether the run `key` is known to be older than a failed one. It can keep their id, because a debounce does not take that. */
+/**
+ * Whether the run `key` is known to be older than the failed one. An older run can still hold their id, as a debounced run does not take
+ * it.
+ */
 async function beganBefore(key: bigint, kept: KeptRun, history: RunHistory | undefined): Promise<boolean | Refusal> {
   if (partitionOfKey(key) === partitionOfKey(BigInt(kept.key))) return key < BigInt(kept.key);
   const filter = { processInstanceKey: String(key), startDate: { $lt: new Date(kept.view.enqueuedAt).toISOString() } };
@@ -169,7 +178,7 @@ async function beganBefore(key: bigint, kept: KeptRun, history: RunHistory | und
   return isProblem<Refusal>(earlier) ? earlier : earlier?.items.length === 1;
 }
 
-/** Each query leaves out the ids that are answered, so an id with very many runs fills only one page. */
+/** The latest matching run of each id. Each query leaves out the ids already found, so an id with very many runs fills only one page. */
 export async function latestOfIds(
   history: RunHistory,
   filter: Filter<'runs'>,

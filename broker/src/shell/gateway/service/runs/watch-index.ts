@@ -1,20 +1,23 @@
-/** Finds the watches that a run may concern, without looking at the others. */
+/**
+ * An inverted index of watches (streams of the runs that match a filter), to find those that a changed run may concern. A run has *traits*,
+ * such as `queue mail`. A filter has *demands*: lists of traits, of each of which a run must have one.
+ */
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QueryOptions } from '../../../downstream/read-model/queries.ts';
 
 /** The fields by which a filter is ruled out. Those that tell most runs apart come first. */
 const FIELDS = ['tags', 'processDefinitionId', 'queue', 'state', 'tenantId'] as const;
-/** Every run has it. */
+/** The trait that every run has. Watches without demands are indexed under it. */
 const ANY = '';
 
-/** A run has one trait of each list. */
+/** A matching run has at least one trait of each list. */
 export type Demands = readonly (readonly string[])[];
 
 export function traitsOf(run: Pick<Item<'runs'>, (typeof FIELDS)[number]>): readonly string[] {
   return [ANY, ...FIELDS.flatMap((field) => [run[field]].flat().map((value) => `${field} ${value}`))];
 }
 
-/** Other conditions than a value, `$in` and tags rule nothing out. */
+/** The demands of a filter and of the caller's rules. Only equality, `$in` and tags are used, so a match is a candidate and not certain. */
 export function demandsOf(filter: Filter<'runs'>, visible: QueryOptions['visible']): Demands {
   const processes = visible?.every(({ processIds }) => processIds !== undefined)
     ? visible.flatMap(({ processIds = [] }) => processIds)

@@ -1,4 +1,8 @@
-/** Streams the runs of a filter as they change. A cursor has, for each partition, the time from which its changes are still to come. */
+/**
+ * WatchRuns: streams the runs (enqueued jobs) that match a filter: first the open ones, and then each run when it changes. It reads the
+ * history by the time of change whenever there is *news*, a notice that a matching run may have changed. A cursor has, for each partition,
+ * the time from which its changes are still to be sent.
+ */
 import { Run, type RunChange, type RunState, type WatchRunsRequest, type WatchRunsResponse } from '@millrace/proto/v1/runs';
 import { jobTypeOfProcess } from '../../../../core/protocol/job-definition.ts';
 import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
@@ -22,19 +26,22 @@ import { ShownRuns } from './shown-runs.ts';
 
 /** Runs of one response. */
 const PAGE_SIZE = 250;
-/** One query covers so many milliseconds of changes at first. The span follows their number, because all of it is sorted for each page. */
+/**
+ * One query covers so many milliseconds of changes at first. The span adapts to the number of changes, as all of it is sorted for each
+ * page.
+ */
 const SPAN = { firstMs: 1_000, minMs: 10, factor: 4 };
-/** A line of a log also counts as a change. So a run is left out if it was the same so shortly before, for at most so many runs. */
+/** A log line also counts as a change. So a run is not sent if it was sent unchanged within `ms`. At most `runsMax` runs are remembered. */
 const REMEMBERED = { ms: 5_000, runsMax: 10_000 };
-/** After a look, a watch pauses for a multiple of its time, so that it does not keep the history busy. */
+/** After its queries, a watch pauses for a multiple of the time that they took, so that it does not keep the history busy. */
 const PAUSE = { perLookTime: 2, maxMs: 5_000 };
 
 /** Its first letter says whether the open runs are still to come. */
 const CURSOR = /^[oc](_\d{1,4}\.\d{1,15})*$/;
-/** Such a watch would be silent until the clock has reached its cursor. */
+/** The refusal of a cursor in the future. Such a watch would be silent until the clock has reached it. */
 const AHEAD = refuse(status.OUT_OF_RANGE, "Expected a cursor of this history, but it lies in the future: watch again without 'after'");
 
-/** Watches share equal queries about the same news. One that was asked before the news might lack its changes. */
+/** Watches share equal queries, but only for the same news: a query that began before the news might lack its changes. */
 const queries = new SharedWaits<Page<'runs'> | Refusal>();
 
 export async function watchRuns(
@@ -58,7 +65,7 @@ export async function watchRuns(
   return undefined;
 }
 
-/** Of a reader that wants removals. */
+/** What a reader that wants removals is showing. */
 interface View {
   /** Empty: all. */
   readonly states: readonly RunState[];
@@ -66,7 +73,9 @@ interface View {
 }
 
 class Watch {
-  /** The runs whose changes it reads. Those that leave its states are among them. */
+  /**
+   * The filter for the changes that it reads. For a reader that wants removals it has no states, so that runs which leave them are seen.
+   */
   readonly changing: Filter<'runs'>;
   readonly #filter: Filter<'runs'>;
   readonly #view: View | undefined;
@@ -82,7 +91,7 @@ class Watch {
   readonly #fromMs = new Map<number, number>();
   /** What the reader has got lately, the oldest first. */
   readonly #sent = new Map<bigint, { readonly version: string; readonly atMs: number }>();
-  /** Of the latest news. */
+  /** The last change of each partition in the latest news. */
   #last: LastChanges = new Map();
   #listsOpen = false;
   #lookMs = 0;
@@ -136,7 +145,7 @@ class Watch {
       const refusal = sinceMs.has(partition) ? await this.#sendChanges(partition, timeMs) : undefined;
       if (refusal !== undefined) return refusal;
     }
-    // The next change of such a run is news in any case.
+    // Forgets runs that were sent long ago, because their next change is sent in any case.
     for (const [key, { atMs }] of this.#sent)
       if (atMs < (this.#fromMs.get(partitionOfKey(key)) ?? 0) - REMEMBERED.ms) this.#sent.delete(key);
     await sleep(this.#context.timers, Math.min(PAUSE.maxMs, PAUSE.perLookTime * this.#lookMs));
@@ -252,7 +261,7 @@ class Watch {
     return pages;
   }
 
-  /** Also notes the run as sent. */
+  /** Whether the run differs from what the reader got lately. Also records it as sent. */
   #isNews({ key, state, attempt, progress, changedAtMs }: Run): boolean {
     const [before, atMs] = [this.#sent.get(key), Number(changedAtMs)];
     const version = [state, attempt, progress?.done, progress?.of, progress?.message].join(' ');

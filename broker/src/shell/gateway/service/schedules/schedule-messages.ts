@@ -25,7 +25,7 @@ import { checkedVariables, durationMs } from '../requests/request-fields.ts';
 /** Longest variables as JSON, in UTF-16 units. They stay in memory. */
 const VARIABLES_LENGTH_MAX = 64 * 1024;
 const PREVIEWED_TIMES = 3;
-/** A start that is so close to the present was probably read from a clock. */
+/** A start within this time of the present was probably computed from the clock, and gets a warning. */
 const NEAR_NOW_MS = 60_000;
 
 /** Checks the settings of a request, and completes them. `level`: the feature level in force. */
@@ -134,7 +134,10 @@ export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, paus
   };
 }
 
-/** Released programs know a fixed set of states, and watch INCIDENT for failures. The error stays with the run, where an erasure finds it. */
+/**
+ * A failed run is shown as INCIDENT, because released clients know a fixed set of states and watch that one. Its error is not copied here,
+ * so that an erasure of the run removes it.
+ */
 function runToWire({ timeMs, instanceKey, state, error, failedAttempts }: ScheduleView['lastRun']): wire.ScheduleRun {
   const hasFailed = state === 'FAILED';
   return {

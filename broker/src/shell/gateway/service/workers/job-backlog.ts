@@ -67,7 +67,7 @@ async function backlogOfCluster(
   let backlog = 0;
   for (const [name, { waiting, running }] of byLimit(types, limited)) {
     const [use] = waiting > 0 && limited.has(name) ? await limitsOf(context, name) : [];
-    // What other types use of a queue is not subtracted: a type gets its turn only while it has a worker.
+    // What other types use of a queue's limit is not subtracted: an autoscaler must keep a worker for this type, or it never gets its turn.
     backlog += use === undefined ? waiting + running : Math.max(running, Math.min(waiting + running, allowedBy(use)));
   }
   return { backlog, ...all, gaps: [] };

@@ -21,7 +21,7 @@ export interface WorkerFilter {
 
 export type WorkerList = Pick<ListWorkersResponse, 'workers' | 'gaps'>;
 
-/** The workers of this gateway. Other tenants are left out first, so that no number tells of them. */
+/** The workers of this gateway. Other tenants are left out first, so that no count reveals them. */
 export function localWorkers(local: LocalWorkers, filter: WorkerFilter): ConnectedWorker[] {
   const wanted = local.subscriptions().flatMap((one) => {
     const tenantIds = filter.tenantIds.length === 0 ? one.tenantIds : one.tenantIds.filter((id) => filter.tenantIds.includes(id));
@@ -108,7 +108,7 @@ export function openJobTypes(counts: readonly JobCounts[], workers: readonly Con
     subscriptions.map(({ type, tenantIds }) => ({ worker: name, type, tenantIds })),
   );
   const byType = new Map(grouped(asking, ({ type }) => type).map((parts) => [parts[0].type, parts]));
-  // A worker whose type has jobs is spelled right.
+  // A worker whose own type has jobs has not misspelled it, so it is not suggested.
   const withJobs = new Set(counts.map(({ type }) => type));
   const similarTo = (wanted: string): SimilarWorker[] =>
     [...byType].flatMap(([type, parts]) => (type === wanted || (!withJobs.has(type) && areSimilarTypes(type, wanted)) ? parts : []));
@@ -119,7 +119,7 @@ export function openJobTypes(counts: readonly JobCounts[], workers: readonly Con
     const listed = byType.get(type)?.filter(({ tenantIds }) => tenantIds.includes(tenantId)).length ?? 0;
     const serving = Math.max(listed, ...parts.map((part) => part.workers ?? 0));
     const similar = serving === 0 && compared++ < COMPARED_TYPES_MAX ? similarTo(type).slice(0, SIMILAR_MAX) : [];
-    // A worker that polls is silent while it is full, but then it has leases.
+    // A polling worker does not ask while it is full, but then it holds running jobs.
     const isUnserved = total.waiting > 0 && total.running === 0 && serving === 0;
     return { type, tenantId, ...total, workers: serving, isUnserved, similar };
   });

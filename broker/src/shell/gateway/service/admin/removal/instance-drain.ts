@@ -1,4 +1,7 @@
-/** Moves the instances of one partition that this broker leads to the partitions that stay. */
+/**
+ * Empties a partition that is being removed: moves its process instances to the partitions that stay. In a partition that stays, it moves
+ * the instances whose business id now hashes to another one. It runs on the partition's leader.
+ */
 
 import { instanceCount } from '../../../../../core/engine/fleet/removal-report.ts';
 import { wireKey } from '../../../../../core/protocol/key.ts';
@@ -16,7 +19,7 @@ const PASS_INSTANCES_MAX = 500_000;
 /** Pause before instances that could not move are tried again, in milliseconds. */
 const BLOCKED_PAUSE_MS = 30_000;
 const NAMED_MAX = 20;
-/** Obstacles that say nothing about the next attempt. */
+/** Reasons for a failed move that do not count as blocking, because the instance or its move has ended meanwhile. */
 const UNDECIDED: ReadonlySet<string> = new Set(['ENDED', 'CANCELED']);
 
 const UNBLOCKED: DrainStatus = { isBlocked: false, unmovable: [] };
@@ -41,7 +44,8 @@ export class InstanceDrain {
     const { removal, routing, messageTransfers, timeline } = this.#replica.state();
     const { open, revision } = removal;
     const { clock } = this.#gateway;
-    // Start locks travel with the messages, and their instances follow them.
+    // Messages must have moved first: the locks that allow one instance per correlation key travel with them, and instances follow their
+    // locks.
     const isRouted = routing.row?.partitionCount === open?.partitionCount && messageTransfers.sent === undefined;
     if (open === undefined || !isRouted || timeline.isPaused || this.#isRunning) return;
     if (this.#last?.revision === revision && clock.monotonicMs() < this.#last.nextAtMs) return;
@@ -56,7 +60,7 @@ export class InstanceDrain {
     }
   }
 
-  /** From a snapshot, because instances may be paged out, and the history may be off. */
+  /** The keys of the root instances. They are read from a snapshot, because instances may be paged out, and the history may be off. */
   async #roots(): Promise<readonly number[]> {
     if (instanceCount(this.#replica.state()) === 0) return [];
     const snapshot = await this.#replica.exportSource.snapshot();
@@ -72,7 +76,7 @@ export class InstanceDrain {
     return [...keys];
   }
 
-  /** Instances whose business id belongs to another partition now. Only there do they keep it unique. */
+  /** Instances whose business id belongs to another partition now. They must move, because only that partition can keep the id unique. */
   async #misplaced(partitionCount: number): Promise<readonly number[]> {
     const { partition, state, whenLoaded } = this.#replica;
     const { table, paged } = state().creations;

@@ -18,20 +18,22 @@ import type { GatewayContext } from '../../context/gateway-context.ts';
 import { type LeaderRemovalReport, progressOf, type RemovalAnswer, type RemovalOrder } from '../../context/removal-progress.ts';
 import { InstanceDrain } from './instance-drain.ts';
 
-/** Time between two looks at the partitions, and between two queries to a history that is not empty, in milliseconds. */
+/** Time between two checks of the partitions (`POLL_MS`), and between two checks whether their history has expired, in milliseconds. */
 const POLL_MS = 500;
 const HISTORY_POLL_MS = 60_000;
 const REPORT_MS_MAX = 2_000;
 /** A closed partition may still use some keys, positions and terms between its report and its deletion. */
 const RECORDS_MARGIN = 1_000_000;
 const TERMS_MARGIN = 100;
-/** All else in a history belongs to one of these, or is also in that of partition 1. */
+/**
+ * If these collections are empty, a partition's history can go: all else belongs to one of them, or is also in the history of partition 1.
+ */
 const HISTORY_COLLECTIONS = ['processInstances', 'decisionInstances', 'messages'] as const;
 
 export interface RemovalParts {
   readonly member: Member;
   readonly gateway: GatewayContext;
-  /** See {@link LeaderRemovalReport.lateReaders}. */
+  /** Names the exporters and other readers that have not read the partition's log to its end. */
   lateReaders(partitionId: number): readonly string[];
 }
 
@@ -112,7 +114,9 @@ export class RemovalRunner {
     return new Map(reports.map((report) => [report.partitionId, report]));
   }
 
-  /** Each partition has a history and failed runs of its own, which go with it. */
+  /**
+   * Says why the partitions cannot be closed yet: their history and their failed runs would be deleted with them. Undefined if they can.
+   */
   async #historyWait(open: OpenRemoval, reports: ReadonlyMap<number, LeaderRemovalReport>): Promise<string | undefined> {
     const { readModel, cluster } = this.#parts.gateway;
     const history = readModel?.();

@@ -1,13 +1,16 @@
-/** The credits that a worker will probably return soon, because it has reported their jobs. */
+/**
+ * Estimates the credits that a worker will return soon. A credit allows one more job to be sent to the worker, and it returns one after it
+ * has reported a job's outcome. Counting them in advance lets the gateway activate the next jobs before the credits arrive.
+ */
 
 /** Counts one credit for each outcome, which is the least that its job has used. */
 export class ComingCredits {
-  /** Outcomes without a result. */
+  /** Outcomes that the partition has not answered yet. */
   #settling = 0;
-  /** Outcomes with a result whose credits have not arrived, oldest first. */
+  /** Answered outcomes whose credits have not arrived, oldest first. */
   readonly #owed: { credits: number; readonly sinceMs: number }[] = [];
   #owedCredits = 0;
-  /** Credits that have arrived before the results. Some workers do not wait for those. */
+  /** Credits that have arrived before their outcomes were answered. Some workers do not wait for the answer. */
   #early = 0;
   /** False while the worker keeps its credits, or gives them to another stream. Jobs would be activated in vain. */
   #isTrusted = true;
@@ -50,7 +53,7 @@ export class ComingCredits {
     this.#isTrusted = false;
   }
 
-  /** Gives up all that is owed if a part has been since before this time. Returns whether it did. */
+  /** Gives up all owed credits if any has been owed since before this time. Returns whether it did. */
   expire(beforeMs: number): boolean {
     if ((this.#owed[0]?.sinceMs ?? Number.POSITIVE_INFINITY) > beforeMs) return false;
     this.#owed.length = 0;

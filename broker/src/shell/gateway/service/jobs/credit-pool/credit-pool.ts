@@ -1,6 +1,11 @@
 /**
- * Spends the credits of one worker on whichever of its job types has jobs, at any target. A type without jobs ties up no credit.
- * In a broker, the worker is a job stream and the targets are partitions. A proxy also has a pool whose targets are clusters.
+ * Spends the credits of one worker on whichever of its job types has jobs, so a type without jobs ties up no credit. A *credit* allows one
+ * job to be sent. In a broker, the worker is a job stream and the *targets* are partitions. In a proxy, they are clusters.
+ *
+ * Each job type is a *member* of the pool, and has a *lane* to each target. A lane with a backlog gets credits *reserved* before it asks
+ * for jobs. Any other keeps a *standing offer*, which lets the target send jobs without a reservation. Such jobs are *parked* in the
+ * gateway until a credit is free, or else given back. A *pass* reserves credits, sends jobs and renews offers. Members are served by
+ * priority, and then in proportion to their shares (stride scheduling).
  */
 
 import { WorkerSlots } from '../../../../partition/replica/jobs/worker-slots.ts';
@@ -21,29 +26,32 @@ import { UsedCredits } from './used-credits.ts';
 export const LINGER_MS = 20;
 /** Parked jobs wait so many times as long while credits are on their way: the worker is about to take them. */
 const FLOWING_FACTOR = 3;
-/** Longest time that counts for one activation, ms. */
+/** Cap on the time of one activation in their moving average, ms. */
 const ACTIVATION_MS_MAX = 500;
 /** Weight of the latest activation in their moving average. */
 const SMOOTHING = 0.25;
 /** After this wait behind higher priorities a subscription gets one job, ms. */
 export const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
-/** Time between two passes that also look at idle members, ms for each member. */
+/** Time between two surveys (passes that also look at idle members), ms for each member. */
 const SURVEY_MS_PER_MEMBER = 0.1;
 /** A worker that was full for so long has slow jobs, and can afford to look for those of other types first, ms. */
 const LONG_FULL_MS = 1_000;
-/** Types that it looks for then. Each may hold up a credit for a round trip; standing offers find the jobs of the others. */
+/** How many other types it looks for then. Each may hold up a credit for a round trip, and standing offers find the jobs of the rest. */
 const LOOKED_FOR_MAX = 4;
-/** A wide offer is at least one of so many parts of the free credits. More would activate too many jobs in a burst of all types. */
+/**
+ * Where idle lanes need offers of more than one credit, each gets at least one of so many parts of the free credits. Larger offers would
+ * activate too many jobs in a burst of all types.
+ */
 const WIDE_OFFER_PARTS_MAX = 4;
-/** More than the error of a division by a share. */
+/** A tolerance above the rounding error of a division by a share. */
 const ROUNDING = 1e-9;
 
 /** What depends on the distance of the targets. */
 export interface PoolTuning extends Pick<LaneHost, 'backlog'> {
   readonly lingerMs: number;
-  /** How long offers wait for a credit if they have brought nothing for as long, ms. */
+  /** How long the offers of a full worker stay open, if they have brought no job for that long, ms. */
   readonly idleLingerMs: number;
-  /** With slow disks or networks the waits grow to so many activations, which is less than giving a job back costs. */
+  /** With slow disks or networks, the waits grow to the time of so many activations, which still costs less than giving a job back. */
   readonly waitActivations: number;
   /** A lane that brought a job within this time is offered a full part of the credits, and the others one, ms. */
   readonly recentMs: number;
@@ -83,14 +91,14 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   /** The members that a pass looks at. A worker may have hundreds of job types, most of them idle. */
   readonly #busy = new Set<Member<Source>>();
   readonly #stopListening: () => void;
-  /** By priority, the pass of the member that was served last. One that was idle goes on from there. */
+  /** By priority: the virtual time (`Member.pass`) of the member that was served last. A member that was idle continues from there. */
   readonly #passes = new Map<number, number>();
   /** Credits that no job has used yet, reserved ones among them. */
   #credits = 0;
   readonly #coming = new ComingCredits();
   readonly #used = new UsedCredits();
   readonly #kept = new KeptCredits();
-  /** A type waits for credits that are kept for another. */
+  /** Whether a slow type is waiting for credits that are kept for another type. */
   #isKeeping = false;
   readonly #slots = new WorkerSlots();
   #grantedAtMs = 0;
@@ -153,8 +161,8 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   }
 
   /**
-   * The worker has reported so many jobs, and will return their credits when it has the results. The next jobs are activated
-   * meanwhile, in the commit of these outcomes, and are sent when the credits are there.
+   * The worker has reported the outcomes of so many jobs, and will return their credits when these are confirmed. The next jobs are
+   * activated meanwhile, in the same commit as the outcomes, and are sent when the credits arrive.
    */
   outcomesBegun(count: number): void {
     this.#coming.begun(count);
@@ -166,12 +174,12 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     this.#used.ended(jobKey);
   }
 
-  /** These jobs will have no outcome. They may be those of another worker with the same name. */
+  /** These jobs will have no outcome, for example because they were canceled. They may be those of another worker with the same name. */
   revoked(jobKeys: readonly bigint[]): void {
     for (const jobKey of jobKeys) this.#used.forget(jobKey);
   }
 
-  /** Their results were sent. */
+  /** The answers to so many outcomes were sent to the worker. */
   outcomesEnded(count: number): void {
     this.#coming.ended(count, this.#parts.nowMs());
     this.#scheduleSweep();
@@ -250,7 +258,10 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     }
   }
 
-  /** A full worker has no offers, so jobs have come unseen. The type that fills it would take all slots again as they come free. */
+  /**
+   * A full worker has no standing offers, so it does not see new jobs of its other types. This asks for some of them, because the type that
+   * fills the worker would otherwise take each slot again as it comes free.
+   */
   #lookForOthers(): void {
     if (this.#members.size === 1 || this.#credits + this.#coming.credits === 0) return;
     const latestMs = ({ lanes }: Member<Source>): number => Math.max(0, ...lanes.map((lane) => lane.deliveredAtMs));
@@ -274,7 +285,7 @@ export class CreditPool<Source extends JobTarget = JobSource> {
       const { reserved, membership } = member;
       free -= reserved * membership.weight;
       if (member.nextLane() !== undefined) {
-        // A slow type starts few jobs, which must not earn it the turns of hours.
+        // A slow type starts few jobs and falls behind in virtual time. The lag is capped, or it would get all turns for hours.
         const lagMax = member.waitingSinceMs === undefined ? 0 : slots;
         member.pass = Math.max(member.pass, (this.#passes.get(membership.priority) ?? 0) - lagMax);
         member.waitingSinceMs ??= nowMs;
@@ -308,7 +319,9 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     }
   }
 
-  /** Asks for the reserved jobs, and keeps a standing offer at each lane without a backlog, unless its jobs would jump the queue. */
+  /**
+   * Asks for the reserved jobs, and keeps a standing offer at each lane without a backlog, unless older jobs are known to wait elsewhere.
+   */
   #offer(nowMs: number): void {
     const credits = this.#credits + this.#coming.credits;
     if (credits === 0) return;

@@ -1,11 +1,13 @@
 /**
- * Keeps the credits of a type with a backlog from slow types for a moment. A target that is late looks like one without jobs, and
- * a slow type would take a few more slots each time, until it has them all.
+ * Keeps slow job types from taking over a worker. Its types share its credits, one for each job that it can take. When a partition is late,
+ * a fast type seems to have no jobs, and a slow type would take its credits and hold them for long, a few more each time. So for a moment a
+ * type that probably has a backlog keeps a *claim* on the credits that it has just had. A type's *load* is the credits that it uses,
+ * divided by its share.
  */
 
 /** A type is slow if none of its jobs has ended for so long, ms. */
 const SLOW_MS = 1_000;
-/** How long credits are kept after a target has served all that were reserved, or has not answered, ms. */
+/** How long a claim lasts after a partition had jobs for all reserved credits (`all`), or has not answered (`silent`), ms. */
 export const KEPT_MS = { all: 1_000, silent: 5_000 } as const;
 
 interface JobType {
@@ -17,11 +19,11 @@ interface JobType {
 export class KeptCredits {
   readonly #claims = new Map<JobType, { readonly load: number; readonly untilMs: number }>();
 
-  /** Must be called before the reserved credits are freed. */
+  /** Records the type's present load as its claim. Must be called before its reserved credits are freed. */
   claim(type: JobType, why: keyof typeof KEPT_MS, nowMs: number): void {
     const before = this.#claims.get(type);
     const untilMs = nowMs + KEPT_MS[why];
-    // The lanes of a type fall silent one after the other, and each frees its credits.
+    // The partitions of a type time out one after the other, and each frees credits. So a running claim keeps its higher load.
     const adds = before !== undefined && before.untilMs > (why === 'silent' ? nowMs : untilMs);
     this.#claims.set(
       type,
@@ -33,7 +35,9 @@ export class KeptCredits {
     this.#claims.delete(type);
   }
 
-  /** The free credits that a type must leave to the others: what they have just had, but no more than it has itself. */
+  /**
+   * The free credits that a slow type must leave to the others: enough to bring each back to its claimed load, but not above the taker's.
+   */
   from(taker: JobType, nowMs: number): number {
     if (nowMs - taker.endedAtMs < SLOW_MS) return 0;
     let credits = 0;

@@ -1,4 +1,8 @@
-/** The demand of one pooled subscription at one target, and what is known about its backlog. */
+/**
+ * A *lane*: the demand for one job type at one target (a partition or cluster), within the credit pool of a worker. A *credit* allows one
+ * job. The lane asks the target for jobs, keeps (*parks*) those that arrive until the pool has credits for them, and tracks whether the
+ * target has a backlog. An *offer* is the number of jobs that the target may send.
+ */
 import type { JobDemand } from '../../../../partition/replica/partition.ts';
 import type { JobSelection, JobTarget, LeasedJob } from '../../context/job-source.ts';
 import { ParkedJobs } from './parked-jobs.ts';
@@ -11,7 +15,9 @@ import { ParkedJobs } from './parked-jobs.ts';
  */
 type Backlog = 'none' | 'likely' | 'certain';
 
-/** For how many of the reserved credits the first activation had jobs, or that it did not end in time. */
+/**
+ * The result of asking for the reserved jobs: the target had `all`, `some` or none of them (`empty`), or did not answer in time (`silent`).
+ */
 export type ProbeResult = 'all' | 'some' | 'empty' | 'silent';
 
 /** What a lane needs of its pool. */
@@ -192,7 +198,7 @@ export class Lane<Source extends JobTarget = JobTarget> {
     for (const job of jobs) this.#parked.add(job, this.deliveredAtMs);
     this.#selection.slots?.expect(jobs.length);
     if (this.#probe !== undefined) this.#probe.missing -= jobs.length;
-    // A partition counts the credits that it has not used only after this call.
+    // Checked in a microtask, because a partition updates its count of open credits only after this call.
     queueMicrotask(() => {
       if (this.#demand?.openCredits === 0) this.backlog = 'likely';
     });

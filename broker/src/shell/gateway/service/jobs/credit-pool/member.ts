@@ -1,9 +1,16 @@
-/** A subscription in a credit pool: its rank, its own limit, and its lane to each target. */
+/**
+ * One job type in the credit pool of a worker. A *credit* allows one job to be sent, and the worker's types share them. The member has the
+ * type's priority and share, its own limit, and a *lane* to each partition or cluster, which asks for jobs and *parks* them until they get
+ * a credit.
+ */
 import type { JobOrder, JobSelection, JobSource, JobTarget, LeasedJob } from '../../context/job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { Lane, type LaneHost, type ProbeResult } from './lane.ts';
 
-/** How a subscription uses the pool. See `PoolMembership` in job_stream.proto. */
+/**
+ * How a job type uses the pool. Higher `priority` is served first, and equal ones in proportion to their `share`. One job uses `weight`
+ * credits. With `limited`, a job also needs a credit of the subscription itself.
+ */
 export interface Membership {
   readonly share: number;
   readonly priority: number;
@@ -19,7 +26,7 @@ export interface MemberHost<Source> extends LaneHost {
   leave(): void;
 }
 
-/** To its subscription, a member looks like a `SharedDemand` whose credits are the subscription's limit. */
+/** It has the methods of `SharedDemand`, the scheduler without a pool. The credits given through those are the subscription's own limit. */
 export class Member<Source extends JobTarget = JobSource> {
   readonly membership: Membership;
   lanes: readonly Lane<Source>[] = [];
@@ -34,7 +41,10 @@ export class Member<Source extends JobTarget = JobSource> {
   held = 0;
   /** When the last of its jobs has ended. */
   endedAtMs = Number.NEGATIVE_INFINITY;
-  /** All credits that it has used, divided by its share (stride scheduling). It decides between members that hold about the same. */
+  /**
+   * Its virtual time in stride scheduling: all credits that it has used, divided by its share. It breaks ties between members of similar
+   * load.
+   */
   pass = 0;
   /** Since when it has had jobs without being sent one. Undefined while it has none. */
   waitingSinceMs: number | undefined;

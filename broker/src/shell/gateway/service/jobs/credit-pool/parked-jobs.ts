@@ -1,4 +1,7 @@
-/** Jobs that are activated and wait for a credit, oldest first. Their leases run meanwhile. */
+/**
+ * A queue of jobs that a gateway has activated but cannot send yet, because their worker has no credit (free slot) left. Oldest first.
+ * Their leases run meanwhile, so they may wait only briefly.
+ */
 
 /** A job is parked for this part of its lease at most. */
 const LEASE_PART_MAX = 0.1;

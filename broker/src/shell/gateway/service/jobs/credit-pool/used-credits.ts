@@ -1,4 +1,7 @@
-/** The credits of a pool that running jobs use, by job type. A worker returns credits without saying which job has freed them. */
+/**
+ * Tracks how many of a worker's credits (slots) the running jobs of each job type use. The worker returns credits without saying which job
+ * has freed them, so this follows the jobs from delivery to outcome.
+ */
 import { CREDITS_MAX } from '../../context/job-source.ts';
 
 /** A job type. */
@@ -44,8 +47,8 @@ export class UsedCredits {
   }
 
   /**
-   * Credits that no outcome explains are those of jobs that have ended out of sight, for example by a call of their own. The oldest
-   * jobs are forgotten for them, so that no job counts for ever.
+   * Takes credits that the worker returns. If outcomes do not explain them, jobs have ended unseen, for example through a separate call.
+   * The oldest jobs are then forgotten, so that no job counts for ever.
    */
   returned(credits: number): void {
     this.#unused -= credits;
