@@ -145,7 +145,8 @@ function charactersOf({ complete, fail, throwError, writeJournal, reportProgress
   if (writeJournal !== undefined) return writeJournal.entries.reduce(addEntry, 0);
   const failure = fail ?? throwError;
   const activated = complete?.result?.activateElements.reduce((sum, { variables }) => sum + variables.length, 0) ?? 0;
-  return activated + (complete?.variables.length ?? 0) + (failure?.variables.length ?? 0) + (failure?.message.length ?? 0);
+  const texts = [complete?.variables, failure?.variables, failure?.message, fail?.stackTrace, throwError?.code];
+  return texts.reduce((sum, text) => sum + (text?.length ?? 0), activated);
 }
 
 function addLine(sum: number, { message }: LogLine): number {
