@@ -3,6 +3,7 @@
  */
 import type { Engine } from '../../../broker/src/core/engine/engine.ts';
 import type { Step } from '../../../broker/src/core/engine/processing/step.ts';
+import { withoutHints } from '../../../broker/src/core/protocol/hints.ts';
 import { type AnyCommand, type AnyRecord, RANDOM_BYTES } from '../../../broker/src/core/protocol/record.ts';
 import { decodeRecord, encodeRecord } from '../../../broker/src/core/protocol/record-codec.ts';
 import { JobDispatch } from '../../../broker/src/shell/partition/replica/jobs/job-dispatch.ts';
@@ -79,7 +80,8 @@ class InMemory implements MemoryPartition {
       const requestId = ++this.#requests;
       this.#callers.set(requestId, resolve);
       options?.signal?.addEventListener('abort', () => this.#callers.delete(requestId), { once: true });
-      this.#add({ command, requestId });
+      // As a leader's admission does, it clears the optional fields that the feature level does not allow.
+      this.#add({ command: this.#parts.engine.refusalOf(command) === undefined ? command : withoutHints(command), requestId });
     });
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.#dispatch.open(subscription);
