@@ -156,6 +156,23 @@ var stories = map[string]story{
 		},
 		"a b undo-b undo-a canceled ",
 	},
+	"cancel-fan-out": {
+		func(ctx context.Context, s *stage, _ *worker.Job, _ number) (any, error) {
+			undo := worker.UndoChild(func(_ context.Context, _ string, input number, result int) error { s.note([]int{input.N, result}); return nil })
+			if _, err := worker.CallWith(ctx, "one", double, number{5}, worker.CallOptions{Undo: undo}); err != nil {
+				return nil, err
+			}
+			// The child with the input 0 gets an incident, so the fan-out does not end.
+			stuck := double
+			stuck.Options.OnExhausted = millrace.ExhaustedIncident
+			return worker.CallAll(ctx, "all", stuck, []number{{1}, {0}, {3}}, worker.CallAllOptions{Each: worker.CallOptions{Undo: undo}})
+		},
+		func(s *stage) {
+			s.Advance(day)
+			s.check(s.Client().CancelRun(s.t.Context(), millrace.RunRef{Key: s.key}))
+		},
+		"[3 6] [1 2] [5 10] canceled ",
+	},
 	"attempts": {
 		func(_ context.Context, s *stage, job *worker.Job, saved number) (any, error) {
 			s.note([]int{job.Attempt(), saved.N})

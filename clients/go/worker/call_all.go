@@ -59,6 +59,9 @@ func CallAll[In, Out any](
 		texts[index] = cmp.Or(text, "{}")
 	}
 	parts := r.fanOut(options.Each.entry(job.Type, job.Options), texts, options.Concurrency)
+	if err := noteChildren[In, Out](ctx, r, name, parts[0].CallAll, inputs, options.Each.Undo); err != nil {
+		return nil, err
+	}
 	result, err := r.settleAll(ctx, callKind, name, parts...)
 	if err != nil {
 		return nil, err
@@ -120,7 +123,7 @@ func otherInputs(wanted *millracepb.CallAllEntry, result *millracepb.JournalEntr
 	switch stored := result.FanOut; {
 	case wanted == nil && stored != nil:
 		return unfitError{fmt.Errorf("expected %s to call one job, but it has called many. Guard that change with worker.Patched", keyOf(result))}
-	case wanted == nil, result.Failure != nil:
+	case wanted == nil, result.Failure != nil && stored == nil:
 	case stored == nil || stored.Total != wanted.Total || (stored.Digest != wanted.Digest && stored.Digest != 0 && wanted.Digest != 0):
 		return unfitError{fmt.Errorf("the worker refused %s. Its inputs are not the %d of the first run, so results would go to the wrong "+
 			"items. Get them from a step, sort those of a map, and guard a change with worker.Patched", keyOf(result), stored.GetTotal())}

@@ -31,6 +31,8 @@ type CallOptions struct {
 	Tags []string
 	// KeepCompleted and KeepFailed are how long the history keeps the run. Default: as in the definition. Negative: not at all.
 	KeepCompleted, KeepFailed time.Duration
+	// Undo takes back the job if it has completed, and the calling run is canceled or fails for good. Default: none.
+	Undo *ChildUndo
 }
 
 func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.CallEntry {
@@ -46,6 +48,9 @@ func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.
 	}
 	if !o.At.IsZero() {
 		entry.AtMs = proto.Int64(max(0, o.At.UnixMilli()))
+	}
+	if o.Undo != nil {
+		entry.HasUndo = new(true)
 	}
 	if o.Queue != "" {
 		entry.Queue = &o.Queue
@@ -67,7 +72,14 @@ func Call[In, Out any](ctx context.Context, name string, job millrace.JobDefinit
 func CallWith[In, Out any](
 	ctx context.Context, name string, job millrace.JobDefinition[In, Out], input In, options CallOptions,
 ) (Out, error) {
-	if r, err := runOf(ctx); err == nil && r.old != nil {
+	r, err := runOf(ctx)
+	if err == nil {
+		err = noteChildren[In, Out](ctx, r, name, nil, []In{input}, options.Undo)
+	}
+	if err != nil {
+		return *new(Out), err
+	}
+	if r.old != nil {
 		// The handler of an old journal waits for such a child.
 		job.Options.OnExhausted = cmp.Or(job.Options.OnExhausted, millrace.ExhaustedIncident)
 	}
@@ -120,7 +132,7 @@ func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) 
 		caller := hooks.Caller{JobKey: h.wire.Key, LeaseToken: h.delivery().GetJobLeaseToken(), HasOldJournal: r.old != nil}
 		ctx = context.WithValue(ctx, hooks.Caller{}, caller)
 		run, err := h.session.worker.client.Enqueue(ctx, request)
-		if errors.Is(err, millrace.InvalidArgument) {
+		if refused, ok := errors.AsType[*millrace.Error](err); ok && (refused.Code == millrace.InvalidArgument || refused.IsTooLarge()) {
 			err = Permanent(err)
 		}
 		return enqueued{run.Key}, err

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"log/slog"
 	"sync"
 
@@ -12,6 +13,7 @@ import (
 // The bits of RunUnsetOptions.
 const (
 	unsetAttempts = 1
+	unsetBackoff  = 2
 	unsetEnd      = 4
 )
 
@@ -32,6 +34,17 @@ func (c *definitionCheck) supply(job *gatewaypb.ActivatedJob) {
 	if end := c.options.OnExhausted; end != 0 && job.GetRunUnsetOptions()&unsetEnd != 0 {
 		job.RunFailsWhenExhausted = new(end == millrace.ExhaustedFail)
 	}
+}
+
+// stepBackoff returns the backoff of a job's steps. If the caller has left it unset, stored has the broker's defaults, and the
+// definition comes first.
+func (c *definitionCheck) stepBackoff(job *gatewaypb.ActivatedJob, stored millrace.Backoff) millrace.Backoff {
+	if c == nil || job.GetRunUnsetOptions()&unsetBackoff == 0 {
+		return stored
+	}
+	to := cmp.Or(c.options.Backoff.To, stored.To)
+	from := cmp.Or(c.options.Backoff.From, min(stored.From, to))
+	return millrace.Backoff{From: from, To: max(from, to)}
 }
 
 // attach adds the options that the definition sets to the failure of a run that lacks some.

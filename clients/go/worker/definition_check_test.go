@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -37,6 +38,16 @@ func TestADefinitionSuppliesOnlyWhatTheCallerLeftUnset(t *testing.T) {
 		check.attach(job, fail)
 		if job.Retries != expected || job.GetRunAttempts() != expected || (fail.GetDefinition().GetAttempts() == 2) != (unset != 0) {
 			t.Errorf("the unset options %d give %v and %v", unset, job, fail)
+		}
+	}
+}
+
+func TestStepsGetTheBackoffOfTheDefinitionIfTheCallerLeftItUnset(t *testing.T) {
+	check := &definitionCheck{options: millrace.JobOptions{Backoff: millrace.Backoff{From: 2 * time.Hour}}}
+	stored := millrace.Backoff{From: time.Second, To: time.Hour}
+	for unset, expected := range map[int32]millrace.Backoff{unsetAttempts: stored, unsetBackoff: {From: 2 * time.Hour, To: 2 * time.Hour}} {
+		if backoff := check.stepBackoff(&gatewaypb.ActivatedJob{RunUnsetOptions: &unset}, stored); backoff != expected {
+			t.Errorf("the unset options %d give %v", unset, backoff)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (j *Job) Emit(ctx context.Context, name string, data any) error {
 	if h.codec != nil {
 		item.Name = h.codec.Redact(item.Name)
 		if item.Data, err = h.codec.Encode(ctx, data); err != nil {
-			return err
+			return valueFailure(err)
 		}
 	}
 	if h.output.Load() == nil {

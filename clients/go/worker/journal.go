@@ -178,8 +178,10 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 	if err = h.hideMarks(ctx, request.Marks); err != nil {
 		return nil, nil, err
 	}
-	if !j.isOld() {
-		for _, entry := range request.Entries {
+	for _, entry := range request.Entries {
+		if entry.GetCall().GetHasUndo() || entry.CallAll.GetCall().GetHasUndo() {
+			entry.Edition = proto.Uint32(format.OfCallWithUndo)
+		} else if !j.isOld() {
 			entry.Edition = &j.format
 		}
 	}

@@ -270,7 +270,9 @@ func (r *execution) handOver() {
 	if isLast {
 		r.isLive.Store(true)
 	}
-	if !q.branch.isStopped {
+	// A fan-out that the end of the run has stopped is in the journal only for its undo. The handler goes on waiting for it.
+	isOnlyForUndo := r.isUndoing && entry.FanOut != nil && entry.Failure != nil
+	if !q.branch.isStopped && !isOnlyForUndo {
 		q.result = entry
 		r.wake(q.branch)
 	}

@@ -151,7 +151,7 @@ func (r *execution) tryAll(ctx context.Context, step *stepCall) (*millracepb.Jou
 				return nil, r.refuseLocked(err)
 			}
 		}
-		r.undos.note(ctx, step, r.journal.position(q.key))
+		r.noteStep(ctx, step, r.journal.position(q.key))
 		switch err := r.await(q); {
 		case err != nil || q.result.Failure == nil:
 			return q.result, err
@@ -189,7 +189,8 @@ func (r *execution) inheritTries(step *stepCall) func(failures int, thrown error
 			pause := r.task.backoff(max(1, step.attempts-failures))
 			settings.backoff = millrace.Backoff{From: pause, To: pause}
 		} else if _, err := fmt.Sscanf(brokerHeader(wire, backoffHeader), "%d-%d", &fromMs, &toMs); err == nil && fromMs > 0 {
-			settings.backoff = millrace.Backoff{From: time.Duration(fromMs) * time.Millisecond, To: time.Duration(toMs) * time.Millisecond}
+			stored := millrace.Backoff{From: time.Duration(fromMs) * time.Millisecond, To: time.Duration(toMs) * time.Millisecond}
+			settings.backoff = r.task.definition.stepBackoff(wire, stored)
 		}
 		return settings.pauseAfter(failures, thrown)
 	}

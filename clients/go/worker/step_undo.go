@@ -1,4 +1,5 @@
-// Undoes the steps of a run that was canceled or has failed for good.
+// Runs the undos of a run that was canceled or has failed for good. The journal says which steps and calls have an undo, but not its
+// code, so the handler is first replayed until it has passed each of these functions again.
 
 package worker
 
@@ -16,7 +17,7 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-// namedUndosMax is the most steps in the message of a failed undo.
+// namedUndosMax is how many of the remaining undos the message of a failed one names.
 const namedUndosMax = 10
 
 // StepUndo names code that undoes a successful step when its run is canceled with CancelRun, or fails for good. An incident undoes
@@ -44,20 +45,37 @@ type undoCode struct {
 	run   func(ctx context.Context, id string, decode func(target any) error) error
 }
 
-// An undoable is a step as the replayed handler has made it.
-type undoable struct {
-	*stepCall
-	ctx context.Context
+// A ChildUndo takes back the work of a called job. [UndoChild] makes one.
+type ChildUndo struct{ code any }
+
+// UndoChild makes the [CallOptions.Undo] of a call. The code runs in the caller's worker for each child that has completed, also in a
+// [CallAll] that has not ended, from the last input to the first. It has the attempts of the calling job, and is otherwise like a
+// [StepUndo]. A child that has not completed undoes its own steps instead.
+//
+// In and Out are those of the job's definition.
+func UndoChild[In, Out any](undo func(ctx context.Context, id string, input In, result Out) error) *ChildUndo {
+	return &ChildUndo{undo}
 }
 
-// undos has the steps to undo by their positions. They are missing until the handler has made them.
+// A pendingUndo is the undo of one step or one child.
+type pendingUndo struct {
+	stepSettings
+	name string
+	ctx  context.Context
+	// record is the journal entry that records its success.
+	record entryKey
+	run    func(ctx context.Context) error
+}
+
+// undos has the entries to undo by their positions. They are missing until the replayed handler has made them. Then a function lists
+// the undos of each in their original order, which may need a call to the broker.
 type undos struct {
 	missing map[int]bool
-	noted   map[int]undoable
+	noted   map[int]func() ([]pendingUndo, error)
 }
 
 func (s *undos) expect(j *journal) {
-	s.missing, s.noted = map[int]bool{}, map[int]undoable{}
+	s.missing, s.noted = map[int]bool{}, map[int]func() ([]pendingUndo, error){}
 	for position, entry := range j.settled {
 		if entry.GetHasUndo() && j.position(keyOf(entry)) == position {
 			s.missing[position] = true
@@ -65,12 +83,83 @@ func (s *undos) expect(j *journal) {
 	}
 }
 
-// note keeps a step whose undo is missing.
-func (s *undos) note(ctx context.Context, step *stepCall, position int) {
-	if s.missing[position] && step.undo != nil {
-		delete(s.missing, position)
-		s.noted[position] = undoable{step, ctx}
+// noteStep keeps the undo of a step, if the entry at this position needs it. The journal is locked.
+func (e *execution) noteStep(ctx context.Context, step *stepCall, position int) {
+	if !e.undos.missing[position] || step.undo == nil {
+		return
 	}
+	entry := e.journal.settled[position]
+	run := func(ctx context.Context) error {
+		return step.undo.run(ctx, step.id+":undo", func(target any) error { return e.readForUndo(entry, entry.Value, target) })
+	}
+	delete(e.undos.missing, position)
+	e.undos.noted[position] = func() ([]pendingUndo, error) {
+		return []pendingUndo{{step.stepSettings, step.name, ctx, sequelOf(step.name, " (undo)", position), run}}, nil
+	}
+}
+
+// noteChildren keeps the undo of the next call with this name, if its entry needs it. fanOut is nil for the call of one job.
+func noteChildren[In, Out any](ctx context.Context, e *execution, name string, fanOut *millracepb.CallAllEntry, inputs []In, undo *ChildUndo) error {
+	if undo == nil {
+		return nil
+	}
+	code, fits := undo.code.(func(context.Context, string, In, Out) error)
+	if !fits {
+		return e.refuse(fmt.Errorf("expected an undo of the call %q with the type %T, but it has %T", name, code, undo.code))
+	}
+	e.journal.mu.Lock()
+	defer e.journal.mu.Unlock()
+	e.readJournal()
+	position := e.journal.position(e.next(callKind, name))
+	// With other inputs than at first, the undo would take back the wrong items.
+	if !e.undos.missing[position] || otherInputs(fanOut, e.journal.settled[position]) != nil {
+		return nil
+	}
+	entry, inputs := e.journal.settled[position], slices.Clone(inputs)
+	delete(e.undos.missing, position)
+	e.undos.noted[position] = func() ([]pendingUndo, error) {
+		return e.undosOfChildren(ctx, entry, position, func(ctx context.Context, id string, index int, value string) error {
+			var result Out
+			if err := e.readForUndo(entry, cmp.Or(value, "{}"), &result); err != nil {
+				return err
+			}
+			return code(ctx, id, inputs[index], result)
+		})
+	}
+	return nil
+}
+
+// undosOfChildren lists an undo for each completed child of a call or fan-out. run gets the JSON text of the child's result.
+func (e *execution) undosOfChildren(
+	ctx context.Context, call *millracepb.JournalEntry, position int, run func(ctx context.Context, id string, index int, value string) error,
+) (all []pendingUndo, err error) {
+	children := []*millracepb.JournalEntry{call}
+	if call.FanOut != nil {
+		if children, err = e.journal.held.readOutcomes(e.ctx, call.FanOut); err != nil {
+			return nil, refusal(fmt.Errorf("the outcomes of %s cannot be read: %w", keyOf(call), err))
+		}
+	}
+	for index, child := range children {
+		name, suffix := call.Name, " (undo)"
+		if call.FanOut != nil {
+			name, suffix = fmt.Sprintf("%s#%d", call.Name, index), fmt.Sprintf(" (undo %d)", index)
+		}
+		id := fmt.Sprintf("%s:%s#%d:%d:undo", e.jobID, call.Name, index, call.Occurrence)
+		if child.Failure == nil {
+			all = append(all, pendingUndo{
+				name: name, ctx: ctx, record: sequelOf(call.Name, suffix, position),
+				run: func(ctx context.Context) error { return run(ctx, id, index, child.Value) },
+			})
+		}
+	}
+	return all, nil
+}
+
+func (e *execution) readForUndo(entry *millracepb.JournalEntry, value string, target any) error {
+	if err := e.readValue(keyOf(entry), value, target); err != nil {
+		return refusal(err)
+	}
+	return nil
 }
 
 func undoEntry(key entryKey) *millracepb.NewEntry {
@@ -80,39 +169,44 @@ func undoEntry(key entryKey) *millracepb.NewEntry {
 func (e *execution) missingUndo() error {
 	step := keyOf(e.journal.settled[slices.Min(slices.Collect(maps.Keys(e.undos.missing)))])
 	return checkFailure("expected the replay to reach %s with its undo, but it did not. "+
-		"Deploy code that makes the same steps in the same order, with worker.StepUndo, and retry the run if it has an incident", step)
+		"Deploy code that makes the same steps and calls in the same order, with their undos and inputs, and retry the run if it has an incident", step)
+}
+
+// pendingUndos lists the undos that the journal has not recorded, the last first. The journal is not locked.
+func (e *execution) pendingUndos() (due []pendingUndo, err error) {
+	for _, position := range slices.Sorted(maps.Keys(e.undos.noted)) {
+		more, err := e.undos.noted[position]()
+		if err != nil {
+			return nil, err
+		}
+		due = append(due, more...)
+	}
+	slices.Reverse(due)
+	e.journal.mu.Lock()
+	defer e.journal.mu.Unlock()
+	return slices.DeleteFunc(due, func(undo pendingUndo) bool { return e.journal.position(undo.record) >= 0 }), nil
 }
 
 // runUndos returns why the execution ends, which is never nil. write waits for the answer. The journal is not locked.
 func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
-	j, due := e.journal, slices.Sorted(maps.Keys(e.undos.noted))
-	for slices.Reverse(due); len(due) > 0; due = due[1:] {
-		step := e.undos.noted[due[0]]
-		key := sequelOf(step.name, " (undo)", due[0])
-		j.mu.Lock()
-		isUndone, entry := j.position(key) >= 0, j.settled[due[0]]
-		j.mu.Unlock()
-		if isUndone {
-			continue
-		}
-		if j.held.session.demand.Err() != nil {
+	due, err := e.pendingUndos()
+	if err != nil {
+		return err
+	}
+	for index, step := range due {
+		if e.journal.held.session.demand.Err() != nil {
 			return ErrClosing
 		}
 		beganAt := time.Now()
 		_, err := e.callGuarded(context.WithoutCancel(step.ctx), step.timeout, func(ctx context.Context) (any, error) {
 			// Tells an operation in this code from one in a goroutine that the handler has left behind.
 			defer markLane()()
-			return nil, step.undo.run(ctx, step.id+":undo", func(target any) error {
-				if err := e.readValue(keyOf(entry), entry.Value, target); err != nil {
-					return refusal(err)
-				}
-				return nil
-			})
+			return nil, step.run(ctx)
 		})
 		if err != nil {
-			return e.undoFailed(due, err, write)
+			return e.undoFailed(due[index:], err, write)
 		}
-		if err := write(stepEntry(key, &millracepb.StepEntry{DurationMs: time.Since(beganAt).Milliseconds()})); err != nil {
+		if err := write(stepEntry(step.record, &millracepb.StepEntry{DurationMs: time.Since(beganAt).Milliseconds()})); err != nil {
 			return err
 		}
 	}
@@ -121,8 +215,8 @@ func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
 
 // undoFailed deals with the first of the undos that are due. The journal counts the tries of a step that has its own attempts. Any
 // other undo uses those of the job.
-func (e *execution) undoFailed(due []int, thrown error, write func(*millracepb.NewEntry) error) error {
-	j, step := e.journal, e.undos.noted[due[0]]
+func (e *execution) undoFailed(due []pendingUndo, thrown error, write func(*millracepb.NewEntry) error) error {
+	j, step := e.journal, due[0]
 	if errors.As(thrown, new(*BPMNError)) {
 		// Nobody is left to catch it.
 		thrown = Permanent(errors.New(thrown.Error()))
@@ -150,8 +244,8 @@ func (e *execution) undoFailed(due []int, thrown error, write func(*millracepb.N
 		return err
 	}
 	var names []string
-	for _, position := range due[:min(len(due), namedUndosMax)] {
-		names = append(names, "'"+e.undos.noted[position].name+"'")
+	for _, undo := range due[:min(len(due), namedUndosMax)] {
+		names = append(names, "'"+undo.name+"'")
 	}
 	if len(due) > namedUndosMax {
 		names = append(names, fmt.Sprint(len(due)-namedUndosMax, " more"))

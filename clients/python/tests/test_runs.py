@@ -128,3 +128,23 @@ async def test_a_definition_supplies_the_attempts_of_a_job_by_name(broker: TestB
     found = await client.runs.get(run)
     assert found is not None
     assert (found.state, found.attempt) == ("failed", 2)
+
+
+async def test_a_step_pauses_as_the_definition_says_if_the_caller_has_not(
+    broker: TestBroker,
+) -> None:
+    client, tries = Client(broker.address, tls=False), list[None]()
+    worker = Worker(client)
+
+    def fail_at_first() -> None:
+        tries.append(None)
+        if len(tries) < 12:  # The default pauses before so many tries last over half an hour.
+            raise ConnectionError
+
+    @worker.task(JobDefinition("quick-step", backoff=(0.001, 0.002)))
+    async def quick(job: Job[Any]) -> None:
+        await job.step("pay", fail_at_first)
+
+    async with client, worker:
+        await client.result(await client.enqueue("quick-step"))
+    assert len(tries) == 12

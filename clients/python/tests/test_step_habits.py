@@ -155,6 +155,33 @@ async def test_an_undo_in_a_loop_gets_its_own_result() -> None:
     assert undone == [("B", "1:hold[b]:1:undo"), ("A", "1:hold[a]:1:undo")]
 
 
+async def test_completed_children_are_undone_with_their_inputs_and_results() -> None:
+    undone = []
+
+    def handler(job: Job[Any]) -> None:
+        job.sync.call("fee", "pay", {"n": 9}, undo=refund)
+        job.sync.call_all("all", "pay", [{"n": n} for n in range(3)], undo=refund)
+        raise NonRetryableError("sold out")
+
+    def refund(result: dict[str, float], step: RunningStep) -> None:
+        undone.append((step.id, step.input["n"], result["paid"]))
+
+    with pytest.raises(NonRetryableError, match="sold out"):
+        await run_handler(handler, on_call=lambda _, given: {"paid": 18 // given["n"]})
+    assert undone == [("1:all#2:1:undo", 2, 9), ("1:all#1:1:undo", 1, 18), ("1:fee#0:1:undo", 9, 2)]
+
+
+async def test_output_that_json_cannot_hold_ends_the_tries_of_its_step() -> None:
+    async def handler(job: Job[Any]) -> str:
+        try:
+            await job.step("sum", lambda: job.emit("total", {"sum": float("nan")}), attempts=2)
+        except StepFailedError as error:
+            return error.type
+        return "stored"
+
+    assert "NonRetryable" in str(await run_handler(handler))
+
+
 IN_TRANSACTION = """
 import asyncio
 from django.conf import settings

@@ -83,6 +83,13 @@ async def undo_step(url: str, value: str, step: RunningStep) -> None:
     await get(f"{url}{step.id.encode().hex()}/{value.encode().hex()}")
 
 
+def child_undo_of(action: dict) -> dict:
+    async def undo(result: dict, step: RunningStep) -> None:
+        await undo_step(action["undoUrl"], f"{step.input['name']}={result['done']}", step)
+
+    return {"undo": undo} if "undoUrl" in action else {}
+
+
 def make_step(job: Job, action: dict) -> Coroutine:
     options = {name: action[name] for name in ("attempts", "key") if name in action}
     if "timeoutMs" in action:
@@ -167,7 +174,7 @@ def use_of(job: Job, action: dict) -> Coroutine | None:
     if op == "wait":
         return job.wait_for(name, correlation_key="key", timeout=seconds, key=key)
     if op == "call":
-        return job.call(name, action.get("job", "other"), action.get("variables", {"n": 1}), key=key)
+        return job.call(name, action.get("job", "other"), action.get("variables", {"n": 1}), key=key, **child_undo_of(action))
     if op == "receive":
         return job.receive(action["names"], timeout=seconds if "ms" in action else None)
     return None
@@ -180,7 +187,7 @@ async def act(job: Job, action: dict) -> object:
     if (use := use_of(job, action)) is not None:
         return await use
     if op == "callAll":
-        outcomes = await job.call_all(name, action["job"], action["inputs"], concurrency=action.get("concurrency"), key=action.get("key"))
+        outcomes = await job.call_all(name, action["job"], action["inputs"], concurrency=action.get("concurrency"), key=action.get("key"), **child_undo_of(action))
         return list(map(shown, outcomes))
     if op == "throw":
         raise ValueError(name)

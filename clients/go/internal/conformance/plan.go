@@ -73,7 +73,7 @@ func (a action) act(ctx context.Context, job *worker.Job) (any, error) {
 		if a.Job == "" {
 			a.Job, a.Variables = "other", json.RawMessage(`{"n":1}`)
 		}
-		return worker.Call(ctx, name, millrace.JobDefinition[json.RawMessage, any]{Type: a.Job}, a.Variables)
+		return worker.CallWith(ctx, name, millrace.JobDefinition[json.RawMessage, any]{Type: a.Job}, a.Variables, a.callOptions())
 	case "callAll":
 		return a.callAll(ctx, name)
 	case "receive":
@@ -187,9 +187,24 @@ func (a action) step(ctx context.Context, job *worker.Job, name string) (any, er
 	}, options...)
 }
 
+func (a action) callOptions() worker.CallOptions {
+	if a.UndoURL == "" {
+		return worker.CallOptions{}
+	}
+	return worker.CallOptions{Undo: worker.UndoChild(func(ctx context.Context, id string, input json.RawMessage, result any) error {
+		var child struct{ Name string }
+		if err := json.Unmarshal(input, &child); err != nil {
+			return err
+		}
+		members, _ := result.(map[string]any)
+		_, err := get(ctx, fmt.Sprintf("%s%x/%x", a.UndoURL, id, fmt.Sprint(child.Name, "=", members["done"])))
+		return err
+	})}
+}
+
 func (a action) callAll(ctx context.Context, name string) (any, error) {
 	job := millrace.JobDefinition[json.RawMessage, any]{Type: a.Job}
-	results, err := worker.CallAll(ctx, name, job, a.Inputs, worker.CallAllOptions{Concurrency: a.Concurrency})
+	results, err := worker.CallAll(ctx, name, job, a.Inputs, worker.CallAllOptions{Concurrency: a.Concurrency, Each: a.callOptions()})
 	values := make([]map[string]any, len(results))
 	for index, result := range results {
 		if failed, ok := errors.AsType[*worker.StepError](result.Err); ok {

@@ -48,20 +48,32 @@ func (r *run) fanOutResult(entry *openEntry) *millracepb.JournalEntry {
 	if len(all.Inputs) < int(all.Total) {
 		return nil
 	}
-	var outcomes []*millracepb.JournalEntry
+	endedCount := 0
 	for _, child := range entry.children {
 		if child.state == ended {
-			outcomes = append(outcomes, child.outcome)
+			endedCount++
 		}
 	}
-	for len(entry.children) < min(len(all.Inputs), len(outcomes)+int(cmp.Or(all.Concurrency, concurrencyDefault))) {
+	for len(entry.children) < min(len(all.Inputs), endedCount+int(cmp.Or(all.Concurrency, concurrencyDefault))) {
 		r.call(entry, all.Call, all.Inputs[len(entry.children)])
 	}
-	if len(outcomes) < len(all.Inputs) {
+	if endedCount < len(all.Inputs) {
 		return nil
 	}
+	return &millracepb.JournalEntry{FanOut: r.keepOutcomes(entry)}
+}
+
+// keepOutcomes stores those of a fan-out that settles. A child that has not ended counts as canceled.
+func (r *run) keepOutcomes(entry *openEntry) *millracepb.FanOut {
+	all := entry.CallAll
+	outcomes := slices.Repeat([]*millracepb.JournalEntry{failure("Canceled", "the fan-out was stopped")}, int(all.Total))
+	for index, child := range entry.children {
+		if child.state == ended {
+			outcomes[index] = child.outcome
+		}
+	}
 	r.fanOuts = append(r.fanOuts, outcomes)
-	return &millracepb.JournalEntry{FanOut: &millracepb.FanOut{Number: uint32(len(r.fanOuts)), Total: all.Total, Digest: all.Digest}}
+	return &millracepb.FanOut{Number: uint32(len(r.fanOuts)), Total: all.Total, Digest: all.Digest}
 }
 
 func (b *broker) readOutcomes(_ context.Context, request *millracepb.ReadOutcomesRequest) (*millracepb.ReadOutcomesResponse, error) {

@@ -134,6 +134,7 @@ func (r *run) add(entry *millracepb.NewEntry) {
 		r.settled, r.hasUndos = append(r.settled, own), r.hasUndos || entry.Undo != nil
 		r.decide(entry.Race)
 	default:
+		r.hasUndos = r.hasUndos || hasUndo(entry)
 		r.open = append(r.open, &openEntry{NewEntry: entry, dueAt: r.dueOf(entry)})
 		slices.SortStableFunc(r.open, func(a, b *openEntry) int { return cmp.Compare(a.dueAt, b.dueAt) })
 	}
@@ -220,8 +221,34 @@ func (r *run) resultOf(entry *openEntry) (result *millracepb.JournalEntry) {
 func (r *run) settle(entry *openEntry, result *millracepb.JournalEntry) {
 	own := identityOf(entry.NewEntry)
 	proto.Merge(own, result)
+	if entry.hasChildrenToUndo() && (entry.CallAll != nil || own.Failure == nil) {
+		own.HasUndo = new(true)
+		if entry.CallAll != nil && own.FanOut == nil {
+			own.FanOut = r.keepOutcomes(entry)
+		}
+	}
 	r.settled, r.open = append(r.settled, own), slices.DeleteFunc(r.open, func(other *openEntry) bool { return other == entry })
 	r.wake()
+}
+
+func hasUndo(entry *millracepb.NewEntry) bool {
+	return entry.GetCall().GetHasUndo() || entry.CallAll.GetCall().GetHasUndo()
+}
+
+func (e *openEntry) hasChildrenToUndo() bool {
+	return hasUndo(e.NewEntry) && slices.ContainsFunc(e.children, func(child *run) bool { return child.state == ended && child.outcome.Failure == nil })
+}
+
+// stopFanOuts settles the unfinished fan-outs whose completed children must be undone, so that their results stay.
+func (r *run) stopFanOuts() {
+	for _, entry := range slices.Clone(r.open) {
+		if entry.CallAll != nil && entry.hasChildrenToUndo() {
+			for _, child := range entry.children {
+				child.cancel()
+			}
+			r.settle(entry, failure("Canceled", "the run has ended before its last child"))
+		}
+	}
 }
 
 // withdraw closes the open entries, and cancels what they have called.

@@ -115,6 +115,7 @@ func (r *run) abort(outcome *millracepb.JournalEntry) {
 	case !r.hasUndos:
 		r.end(outcome)
 	default:
+		r.stopFanOuts()
 		r.withdraw()
 		r.outcome, r.retries, r.dueAt = outcome, r.attempts(), 0
 		r.settled = append(r.settled, &millracepb.JournalEntry{Kind: stepKind, Name: "millrace:undoing", Occurrence: 1})

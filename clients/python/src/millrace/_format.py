@@ -4,6 +4,8 @@ from millrace.errors import invalid_argument
 
 FORMAT = 2027
 """The field `edition` of runs, journals and outbox rows. Those of old releases have 0, or none."""
+FORMAT_OF_CALL_WITH_UNDO = 2028
+"""What such a call names in its place, so that a broker which would ignore the undo refuses it."""
 
 
 def ignore_option(name: str, given: object, accepted: object) -> None:

@@ -50,18 +50,24 @@ class CallOptions(TypedDict, total=False):
     """How long the history keeps the completed run. Default: the broker's `--keep`."""
     keep_failed: Duration
     """The same for one that has ended as failed."""
+    undo: Callable[..., object]
+    """Runs for each completed child if the calling run is cancelled or fails for good, also in an
+    unfinished `call_all`. It gets the result, and a `RunningStep` with the child's `input` if it
+    needs a second argument. A process may have it, too."""
 
 
 class RunningStep:
     """What the code of a step gets, if it needs an argument."""
 
-    __slots__ = ("__weakref__", "_is_dropped", "id")
+    __slots__ = ("__weakref__", "_is_dropped", "id", "input")
 
     id: str
     """Idempotency key of the step. It is the same for each try, attempt and worker."""
+    input: Any
+    """In the undo of a call, the input of the child as JSON has it. Otherwise None."""
 
     def __init__(self, id: str, is_dropped: Callable[[], bool]) -> None:
-        self.id = id
+        self.id, self.input = id, None
         self._is_dropped = is_dropped
 
     @property

@@ -61,10 +61,7 @@ async fn act(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {
         "step" => return step(job, name, action).await,
         "sleep" => job.sleep(name, time.unwrap_or_default()).await,
         "wait" => return Ok(job.wait_for(name, time.into_iter().fold(Wait::key("key"), Wait::timeout)).await.unwrap_or_default()),
-        "call" => {
-            let called = NewJob::of(action.job.as_deref().unwrap_or("other"));
-            return job.call(name, called.variables(action.variables.as_ref().unwrap_or(&json!({ "n": 1 })))).await;
-        }
+        "call" => return call(job, name, action).await,
         "callAll" => return Ok(call_all(job, name, action).await),
         "receive" => {
             let mail = job.receive::<Value>(action.names.clone(), time).await?;
@@ -125,6 +122,18 @@ async fn step(job: &Job<Wish>, name: &str, action: &Action) -> Result<Value, Job
     job.step_with_undo(name, tries, code, undo).await
 }
 
+async fn undo_child(url: String, input: Value, result: Value, step: Step) -> Result<(), JobError> {
+    let value = format!("{}={}", input["name"].as_str().unwrap_or_default(), result["done"].as_str().unwrap_or_default());
+    get(format!("{url}{}/{}", hex(&step.id), hex(&value))).await.map(drop)
+}
+
+async fn call(job: &Job<Wish>, name: &str, action: &Action) -> Result<Value, JobError> {
+    let input = action.variables.clone().unwrap_or_else(|| json!({ "n": 1 }));
+    let called = NewJob::of(action.job.as_deref().unwrap_or("other")).variables(&input);
+    let Some(url) = action.undo_url.clone() else { return job.call(name, called).await };
+    job.call_with_undo(name, called, CallOptions::new(), |result, step| undo_child(url, input, result, step)).await
+}
+
 async fn call_all(job: &Job<Wish>, name: &str, action: &Action) -> Value {
     let called = JobDefinition::<Value, Value>::new(action.job.clone().unwrap_or_default().leak());
     let options = action.concurrency.into_iter().fold(CallOptions::new(), CallOptions::concurrency);
@@ -132,7 +141,14 @@ async fn call_all(job: &Job<Wish>, name: &str, action: &Action) -> Value {
         Ok(result) => json!({ "result": result }),
         Err(error) => json!({ "error": error.step_failure().map_or("BpmnError", |failed| &failed.error_type) }),
     };
-    job.call_all(name, called, &action.inputs, options).await.into_iter().map(value_of).collect()
+    let outcomes = match action.undo_url.clone() {
+        Some(url) => {
+            let undo = move |input, result, step| undo_child(url.clone(), input, result, step);
+            job.call_all_with_undo(name, called, &action.inputs, options, undo).await
+        }
+        None => job.call_all(name, called, &action.inputs, options).await,
+    };
+    outcomes.into_iter().map(value_of).collect()
 }
 
 async fn race(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {

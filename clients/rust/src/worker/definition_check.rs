@@ -5,12 +5,14 @@ use std::sync::Once;
 
 use tracing::warn;
 
+use super::job::BACKOFF_HEADER;
 use crate::contract::gateway_protocol::ActivatedJob;
 use crate::contract::millrace::v1::DefinedOptions;
 use crate::{JobDefinition, OnExhausted};
 
 /// The bits of `run_unset_options`.
 const UNSET_ATTEMPTS: i32 = 1;
+const UNSET_BACKOFF: i32 = 2;
 const UNSET_END: i32 = 4;
 
 pub(super) struct DefinitionCheck {
@@ -33,6 +35,13 @@ impl DefinitionCheck {
         let unset = job.run_unset_options();
         if let Some(attempts) = self.defined.attempts.filter(|attempts| *attempts > 0 && unset & UNSET_ATTEMPTS != 0) {
             (job.retries, job.run_attempts) = (job.retries.min(attempts), Some(attempts));
+        }
+        if let (Some(from), Some(to)) = (self.defined.backoff_from_ms, self.defined.backoff_to_ms)
+            && unset & UNSET_BACKOFF != 0
+            && let Some((before, rest)) = job.custom_headers.split_once(&format!(r#""{BACKOFF_HEADER}":""#))
+            && let Some((_, after)) = rest.split_once('"')
+        {
+            job.custom_headers = format!(r#"{before}"{BACKOFF_HEADER}":"{from}-{to}"{after}"#);
         }
         if unset & UNSET_END != 0 {
             job.run_fails_when_exhausted = self.defined.fail_when_exhausted.or(job.run_fails_when_exhausted);
@@ -74,6 +83,18 @@ mod tests {
             let mut job = ActivatedJob { retries: 20, run_attempts: Some(20), run_unset_options: Some(unset), ..Default::default() };
             check.supply(&mut job);
             assert_eq!((job.retries, job.run_attempts()), (expected, expected));
+        }
+    }
+
+    #[test]
+    fn steps_get_the_backoff_of_the_definition_if_the_caller_left_it_unset() {
+        let ms = std::time::Duration::from_millis;
+        let check = DefinitionCheck::of(JobDefinition::<(), ()>::new("pay-out").backoff(ms(10), ms(20)));
+        let headers = |range: &str| format!(r#"{{"millrace:backoff":"{range}","own":"x"}}"#);
+        for (unset, expected) in [(UNSET_ATTEMPTS, "1000-3600000"), (UNSET_BACKOFF, "10-20")] {
+            let mut job = ActivatedJob { custom_headers: headers("1000-3600000"), run_unset_options: Some(unset), ..Default::default() };
+            check.supply(&mut job);
+            assert_eq!(job.custom_headers, headers(expected));
         }
     }
 

@@ -69,6 +69,24 @@ async fn a_replay_that_takes_another_way_is_refused() {
 }
 
 #[tokio::test]
+async fn completed_children_are_undone_with_their_inputs_and_results() {
+    static UNDONE: Mutex<Vec<(u32, u32)>> = Mutex::new(Vec::new());
+    let handler = |job: Job<()>| async move {
+        let undo = |input: Count, result, _| async move {
+            UNDONE.lock().unwrap().push((input.n, result));
+            Ok(())
+        };
+        job.call_all_with_undo("all", DOUBLE, [1, 2, 3].map(|n| Count { n }), CallOptions::new(), undo).await;
+        Ok(job.wait_for::<()>("paid", Wait::key("A-1")).await.is_some())
+    };
+    let mut run = TestRun::new(handler, &());
+    run.on_call("double", |Count { n }| if n == 2 { Err(JobError::permanent("declined")) } else { Ok(2 * n) });
+    assert!(run.attempt().await.unwrap_err().to_string().contains("waits for ever"));
+    run.undo().await.unwrap();
+    assert_eq!(*UNDONE.lock().unwrap(), [(3, 6), (1, 2)]);
+}
+
+#[tokio::test]
 async fn undos_run_backwards_and_go_on_after_a_failure() {
     static UNDONE: Mutex<Vec<u32>> = Mutex::new(Vec::new());
     let release = |seat: u32, _| async move {

@@ -13,7 +13,9 @@ from millrace._json import dump_variables
 from millrace._names import names
 from millrace._standard_form import in_standard_form
 from millrace._steps.entries import remaining_ms
+from millrace._steps.tries import argument_count
 from millrace._time import as_delay, checked_ms, epoch_ms
+from millrace.codec._envelope import CodecError
 from millrace.errors import MillraceError, NonRetryableError
 from millrace.jobs import JobCommands, JobOptions, definition_of, keys_of, options_to_wire
 from millrace.steps import CallOptions
@@ -47,12 +49,14 @@ def call_of(
     for name in given.keys() - {"timeout", *CallOptions.__optional_keys__}:
         remedy = "Use job.enqueue" if name in _ONLY_OF_ENQUEUE else "See CallOptions"
         raise TypeError(f"Expected an option of a call, but got {name!r}. {remedy}")
+    if has_undo := ("undo" in given or None):
+        argument_count(given.pop("undo"))
     if bool(job) == bool(process):
         raise ValueError("Expected either a job or a process, as in call(name, 'send-mail')")
     if not job:
         if given:
             raise TypeError(f"Expected options only for a job, but {process!r} is a process")
-        return pb.CallEntry(process_id=process)
+        return pb.CallEntry(process_id=process, has_undo=has_undo)
     called = definition_of(job, JobOptions(**{name: given.get(name) for name in _OF_TRIES}))
     if (called.delay is not None and "delay" not in given) or called.debounce is not None:
         raise ValueError(
@@ -71,6 +75,8 @@ def call_of(
     tries = options_to_wire(called)
     call.job_type, call.attempts, call.priority = called.type, tries.attempts, tries.priority
     call.backoff_from_ms, call.backoff_to_ms = tries.backoff_from_ms, tries.backoff_to_ms
+    if has_undo:
+        call.has_undo = True
     return call
 
 
@@ -105,6 +111,15 @@ def call_all_of(
             call=call, total=len(texts), inputs=texts, concurrency=concurrency, digest=digest
         )
     )
+
+
+def has_same_inputs(asked: pb.NewEntry, entry: pb.JournalEntry) -> bool:
+    """Return whether a call of the handler has the inputs with which the children of its entry ran.
+
+    The journal tells that only of a fan-out. A digest of 0 is unknown, and so fits any other.
+    """
+    now, then = asked.call_all, entry.fan_out
+    return now.total == then.total and len({now.digest, then.digest} - {0}) <= 1
 
 
 def _digest_of(texts: list[str]) -> int:
@@ -142,9 +157,10 @@ async def enqueue_for(held: HeldJob, job: NewJob, *, is_old: bool) -> int:
     """
     commands = JobCommands()
     commands._caller = Caller(held.runner._connection, held.job_type.read_number, None)
-    variables = in_standard_form(job.variables, has_codec=held.codec is not None, keeps_text=is_old)
-    job = replace(job, variables=variables)
     try:
+        has_codec = held.codec is not None
+        variables = in_standard_form(job.variables, has_codec=has_codec, keeps_text=is_old)
+        job = replace(job, variables=variables)
         if held.codec is not None:
             job = replace(
                 job, variables=await held.codec.encode(job.variables or {}, *keys_of(job))
@@ -153,6 +169,7 @@ async def enqueue_for(held: HeldJob, job: NewJob, *, is_old: bool) -> int:
         request.caller_job_key, request.caller_lease_token = held.wire.key, held.wire.jobLeaseToken
         return (await commands._enqueue_one(request)).key
     except MillraceError as error:
-        if error.code == "INVALID_ARGUMENT":
+        is_of_codec = isinstance(error, CodecError) and not error.retryable
+        if error.code == "INVALID_ARGUMENT" or error.is_too_large or is_of_codec:
             raise NonRetryableError(error.reason) from error
         raise

@@ -347,7 +347,11 @@ class Execution:
     def _hand_over(self) -> None:
         journal, (position, request) = self._journal, self._ready[0]
         entry, is_last = journal.settled[position], position >= self._replayed - 1
-        if not request.result.done():
+        if self.undoing is not None and entry.HasField("fan_out") and entry.HasField("failure"):
+            # The end of the run has stopped this fan-out, which is in the journal only for its
+            # undo. The handler goes on waiting for it.
+            self._waiting[request.id] = request
+        elif not request.result.done():
             if not self._is_due(self.activity.threads_react_until):
                 return
             # What follows the last entry may never have run, and need not be in a step.

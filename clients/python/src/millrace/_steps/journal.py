@@ -13,7 +13,7 @@ from google.protobuf.message import DecodeError, Message
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2 as pb
-from millrace._format import FORMAT
+from millrace._format import FORMAT, FORMAT_OF_CALL_WITH_UNDO
 from millrace._json import (
     CHECKPOINT_HEADER,
     INTERRUPTED_HEADER,
@@ -216,9 +216,10 @@ class Journal:
         event(logging.WARNING, "worker-run-handed-back", "run handed back", **log)
         return True
 
-    def read_outcomes(self, fan_out: pb.FanOut) -> None:
+    def read_outcomes(self, fan_out: pb.FanOut) -> asyncio.Task[None]:
         """Begin to read those of a fan-out. It takes the place of a write."""
         self.writing = self._held.runner.spawn(self._read_outcomes(fan_out))
+        return self.writing
 
     def stop(self, outcome: Outcome) -> None:
         """Stop the handler as a shutdown does, and give the job this outcome."""
@@ -289,6 +290,8 @@ class Journal:
                     entry.ClearField("race")
                 else:
                     entry.edition = FORMAT
+                if entry.call.has_undo or entry.call_all.call.has_undo:
+                    entry.edition = FORMAT_OF_CALL_WITH_UNDO
             await self._write_parts(request)
         held = self._held
         goes_on = held.phase is Phase.WORKING and not (self.is_parked or self.refusal or held.lost)

@@ -11,7 +11,7 @@ from millrace._json import BACKOFF_HEADER, broker_header
 from millrace._steps import entries
 from millrace._steps.activity import Waiter
 from millrace._steps.callers import inside_step
-from millrace._steps.calls import enqueue_for
+from millrace._steps.calls import enqueue_for, has_same_inputs
 from millrace._steps.execution import Request
 from millrace._steps.groups import Group, is_unstarted
 from millrace._steps.limits import is_within_limit
@@ -36,13 +36,14 @@ from millrace._steps.tries import Tries, Try, step_of
 from millrace._steps.undoing import Undoable
 from millrace._steps.uses import Uses, label_of
 from millrace._time import milliseconds
+from millrace._worker.definition_check import defined_backoff
 from millrace._worker.failures import _rank, deciding, members
 from millrace._worker.log import event
 from millrace._worker.outcome import default_backoff, text_of, wait_by
 from millrace.errors import BpmnError, NonRetryableError, StepFailedError
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Callable, Mapping, Sequence
 
     from millrace._steps.execution import Execution
     from millrace._steps.groups import Branch
@@ -233,6 +234,25 @@ class Operations(Uses):
                 self._abandoned.update(dict.fromkeys(messages))
             raise
 
+    def _note_call(
+        self, named: Named, asked: pb.NewEntry, job: object, undo: Callable[..., object] | None
+    ) -> None:
+        call = EntryId(CALL, named.name, self._counts[CALL, named.name] + 1)
+        undoing, position = self._execution.undoing, self._journal.positions.get(call)
+        if undoing is None or undo is None or position is None:
+            return
+
+        def result_of(child: pb.JournalEntry) -> Any:
+            return self._as_declared(job, self._outcome_of(named.bare, child))
+
+        def input_of(index: int) -> Any:
+            text = asked.call.variables if asked.HasField("call") else asked.call_all.inputs[index]
+            return self._outcome_of(named.bare, pb.JournalEntry(kind=CALL, value=text))
+
+        # With other inputs than at first, the undo would take back the wrong items.
+        if has_same_inputs(asked, self._journal.settled[position]):
+            undoing.note(call, Undoable(self, self._job.id, Tries(undo), undo, result_of, input_of))
+
     def _is_left_open(self, request: Request) -> bool:
         return self._execution.may_take_message(request)
 
@@ -318,7 +338,8 @@ class Operations(Uses):
             else:
                 first, _, last = (stored or "").partition("-")
                 of_job = (int(first) / 1_000, int(last) / 1_000) if stored else None
-                pause_ms = Tries(tries.code, backoff=of_job).pause_ms(count)
+                backoff = defined_backoff(held.job_type.definition, held.wire) or of_job
+                pause_ms = Tries(tries.code, backoff=backoff).pause_ms(count)
             pause_ms = max(pause_ms, entries.asked_pause_ms(raised))
         if raised is not None:
             text = (

@@ -1,4 +1,8 @@
-"""Undoes the steps of a run that was cancelled or has failed for good."""
+"""Runs the undos of a run that was cancelled or has failed for good.
+
+The journal says which steps and calls have an undo, but not its code. So the handler is first
+replayed until it has passed each of these functions again.
+"""
 
 import asyncio
 import functools
@@ -26,15 +30,30 @@ _SKIPPED_SHOWN_MAX = 10
 
 
 class Undoable(NamedTuple):
-    """A step as the handler has asked for it."""
+    """A step or call with an undo, as the replayed handler has made it."""
 
     owner: object
-    """The uses of that handler."""
+    """The step machine of that handler, which refuses operations inside the undo."""
     key: str
-    """The idempotency key of the step."""
+    """The idempotency key of a step. For a call, the id of its job."""
     tries: Tries
     code: Callable[..., object]
     result_of: Callable[[pb.JournalEntry], Any]
+    input_of: Callable[[int], Any] | None = None
+    """Only of a call: returns the input of the child with this index."""
+
+
+class _Undo(NamedTuple):
+    """The undo of one step or one child."""
+
+    source: Undoable
+    name: str
+    key: str
+    record: EntryId
+    """The journal entry that records its success."""
+    done: pb.JournalEntry
+    """Has the result of the step or child."""
+    child: int = 0
 
 
 class Undoing:
@@ -57,7 +76,7 @@ class Undoing:
         return not self._missing
 
     def note(self, step: EntryId, undoable: Undoable) -> None:
-        """Keep the undo of a step that has succeeded."""
+        """Keep the undo of a step or call that the replay has reached, if it is needed."""
         if step in self._missing:
             self._supplied[self._missing.pop(step)] = undoable
 
@@ -65,38 +84,63 @@ class Undoing:
         """Return the outcome for a handler that does not get to an undo."""
         problem = (
             f"The journal has {next(iter(self._missing))} with an undo, but the handler has not "
-            "made it with one. Restore it. If the run has an incident, retry it, or cancel it "
-            "again to end it"
+            "made it with one, or with other inputs. Restore it. If the run has an incident, retry "
+            "it, or cancel it again to end it"
         )
         return stopped("to undo the run", problem)
 
     async def run(self, is_dropped: Callable[[], bool]) -> Outcome:
         """Run the undos. After the last write, the job counts as parked."""
         held, journal = self._held, self._journal
-        due = sorted(self._supplied.items(), reverse=True)
-        for position, step in due:
+        if (due := await self._pending()) is None:
+            return journal.refusal or GivenBack()
+        for at, undo in enumerate(due):
             if held.runner.now() >= held.deadline:
                 held.runner.lose(held, "ended")
             if held.runner.is_draining or held.lost is not None:
                 return GivenBack()
-            done = journal.settled[position]
-            mark = sequel_of(done.name, "undo", position)
-            one = Try(f"{step.key}:undo", step.tries.timeout, is_dropped)
-            inside_step.set(step.owner)
-            given = (step.result_of(done), one.step)[: argument_count(step.code)]
-            code = functools.partial(step.code, *given)
+            source = undo.source
+            one = Try(f"{undo.key}:undo", source.tries.timeout, is_dropped)
+            one.step.input = source.input_of and source.input_of(undo.child)
+            inside_step.set(source.owner)
+            given = (source.result_of(undo.done), one.step)[: argument_count(source.code)]
+            code = functools.partial(source.code, *given)
             _, error = await one.run(LoopCaller(held.runner.loop), code)
             if is_dropped():
                 return GivenBack()
             if error is not None:
-                left = [journal.settled[at].name for at, _ in due if at <= position]
-                return await self._after_failure(left, step.tries, one, error)
-            await self._write(one.entry(mark, pb.StepEntry()))
-            if mark not in journal.positions:
+                left = [later.name for later in due[at:]]
+                return await self._after_failure(left, source.tries, one, error)
+            await self._write(one.entry(undo.record, pb.StepEntry()))
+            if undo.record not in journal.positions:
                 return journal.refusal or GivenBack()
         finished = pb.UndoEntry(finished=True)
         await self._write(pb.NewEntry(name=UNDONE.name, occurrence=1, undo=finished))
         return journal.refusal or GivenBack()
+
+    async def _pending(self) -> list[_Undo] | None:
+        """List the undos that have yet to run, the last first. None if a read has failed."""
+        journal, undos = self._journal, list[_Undo]()
+        for position, source in sorted(self._supplied.items()):
+            entry = journal.settled[position]
+            name, record = entry.name, sequel_of(entry.name, "undo", position)
+            if source.input_of is None:
+                undos.append(_Undo(source, name, source.key, record, entry))
+                continue
+            children: list[pb.JournalEntry] | None = [entry]
+            if is_fan_out := entry.HasField("fan_out"):
+                await asyncio.wait((journal.read_outcomes(entry.fan_out),))
+                children = journal.outcomes.pop(entry.fan_out.number, None)
+            if children is None:
+                return None
+            for index, child in enumerate(children):
+                if is_fan_out:
+                    name = f"{entry.name}#{index}"
+                    record = sequel_of(entry.name, f"undo {index}", position)
+                if not child.HasField("failure"):
+                    key = f"{source.key}:{entry.name}#{index}:{entry.occurrence}"
+                    undos.append(_Undo(source, name, key, record, child, index))
+        return [one for one in reversed(undos) if one.record not in journal.positions]
 
     async def _after_failure(
         self, names: list[str], tries: Tries, one: Try, error: BaseException

@@ -143,6 +143,11 @@ class Uses(abc.ABC):
     def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
         """Return those of a fan-out that was just handed over."""
 
+    def _note_call(  # noqa: B027 - optional
+        self, named: Named, asked: pb.NewEntry, job: object, undo: Callable[..., object] | None
+    ) -> None:
+        """Keep the undo of a call that is about to be opened, if the run is being undone."""
+
     def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
         """Give the handler the error of an entry."""
         raise error from None
@@ -235,7 +240,9 @@ class Uses(abc.ABC):
         with checked():
             call = calls.call_of(job, process, self._job.tenant_id, options, self._on_exhausted)
             call.variables = dump_variables(self._pack(variables))
-        entry = await self._open(named, pb.NewEntry(call=call))
+        asked = pb.NewEntry(call=call)
+        self._note_call(named, asked, job, options.get("undo"))
+        entry = await self._open(named, asked)
         if entry.HasField("fan_out"):
             raise DepartureError("The journal has it as call_all. Guard that with job.patched")
         return self._as_declared(job, self._result_of(named, entry))
@@ -247,10 +254,11 @@ class Uses(abc.ABC):
             call = calls.call_of(job, None, self._job.tenant_id, options, "fail")
             packed = map(self._pack, inputs)
             asked = calls.call_all_of(call, packed, most, has_digest=not self._has_codec)
+        self._note_call(named, asked, job, options.get("undo"))
         entry = await self._open(named, asked)
         self._result_of(named, entry)
-        now, then = asked.call_all, entry.fan_out
-        if now.total != then.total or len({now.digest, then.digest} - {0}) > 1:
+        if not calls.has_same_inputs(asked, entry):
+            now, then = asked.call_all, entry.fan_out
             raise DepartureError(
                 f"Its {now.total} inputs are not the {then.total} with which it began, so the "
                 "outcomes would be mixed up. Make the inputs in a step, or sort them"

@@ -49,6 +49,7 @@ class Answers:
             settled.value = self._text_of(message)
         elif entry.HasField("call") and self.on_call is not None:
             settled.MergeFrom(self._call(entry.call, entry.call.variables, catches=catches))
+            settled.has_undo = entry.call.has_undo and not settled.HasField("failure")
             return settled
         elif entry.HasField("call_all") and self.on_call is not None:
             asked, number = entry.call_all, len(self.fan_outs)
@@ -58,6 +59,8 @@ class Answers:
             settled.fan_out.CopyFrom(
                 pb.FanOut(number=number, total=asked.total, digest=asked.digest)
             )
+            has_result = any(not one.HasField("failure") for one in self.fan_outs[number])
+            settled.has_undo = asked.call.has_undo and has_result
             return settled
         return settled if settled.value else None
 

@@ -9,9 +9,10 @@ from millrace._worker.log import event
 if TYPE_CHECKING:
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
     from millrace._contract.millrace.v1.job_stream_pb2 import DefinedOptions
+    from millrace._time import Duration
     from millrace.jobs import JobOptions
 
-_UNSET_ATTEMPTS, _UNSET_END = 1, 4
+_UNSET_ATTEMPTS, _UNSET_BACKOFF, _UNSET_END = 1, 2, 4
 _MESSAGE = (
     "a run differs from its job definition, and keeps its own option: "
     "enqueue with the definition, or pass the option"
@@ -24,6 +25,13 @@ def supply_options(definition: JobOptions, wire: ActivatedJob) -> None:
         wire.retries, wire.runAttempts = min(wire.retries, definition.attempts), definition.attempts
     if definition.on_exhausted is not None and wire.runUnsetOptions & _UNSET_END:
         wire.runFailsWhenExhausted = definition.on_exhausted == "fail"
+
+
+def defined_backoff(
+    definition: JobOptions | None, wire: ActivatedJob
+) -> tuple[Duration, Duration] | None:
+    """Return the backoff of the definition, if the caller of the run has left its own unset."""
+    return definition.backoff if definition and wire.runUnsetOptions & _UNSET_BACKOFF else None
 
 
 def write_definition(definition: JobOptions, message: DefinedOptions) -> None:

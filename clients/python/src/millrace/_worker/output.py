@@ -49,8 +49,11 @@ def checked_output(name: str, data: object, held: HeldJob) -> pb.EmittedOutput:
         raise NonRetryableError(
             f"Expected a name of 1 to {OUTPUT_NAME_LENGTH_MAX} characters for job.emit"
         )
-    plain = for_run({} if data is None else data, held)
-    text = dump_variables(plain if held.codec is None else held.codec.pack(plain))
+    try:
+        plain = for_run({} if data is None else data, held)
+        text = dump_variables(plain if held.codec is None else held.codec.pack(plain))
+    except MillraceError as error:
+        raise NonRetryableError(f"The output {name!r} cannot be stored: {error.reason}") from error
     if (size := len(text.encode())) > OUTPUT_BYTES_MAX:
         raise NonRetryableError(
             f"Expected at most {OUTPUT_BYTES_MAX} bytes in the output {name!r}, but it has {size}: "

@@ -76,6 +76,11 @@ impl CallOptions {
         self
     }
 
+    pub(super) fn with_undo(mut self) -> Self {
+        self.call.has_undo = Some(true);
+        self
+    }
+
     pub(super) fn entry_for<Out>(self, job: NewJob<Out>, tenant_id: &str) -> Result<CallEntry, String> {
         let job = job.wire_within(tenant_id, "Use job.enqueue, or CallOptions::delay").map_err(|error| error.message().to_owned())?;
         let options = job.options.unwrap_or_default();

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use tonic::Code;
 
 use super::call_options::CallOptions;
-use super::options::Step;
+use super::options::{Step, Tries};
+use super::undo::{Undo, UndoCode, child_undo};
 use super::uses::{Use, opening};
 use crate::client::object_text;
 use crate::contract::millrace::v1::new_entry::Kind;
@@ -41,10 +42,37 @@ impl<T> Job<T> {
         job: NewJob<Out>,
         options: CallOptions,
     ) -> impl Future<Output = Result<Out, JobError>> {
-        Use::new(self, name.into()).call(match options.concurrency {
+        Use::new(self, name.into()).call(self.call_entry(job, options), None)
+    }
+
+    /// Like [`call_with`](Self::call_with), with code that takes back the completed job when this run is canceled or fails for good.
+    /// It gets the job's result, has the attempts of this job, and is otherwise like the [undo of a step](Self::step_with_undo).
+    pub fn call_with_undo<Out, U, UndoFut>(
+        &self,
+        name: impl Into<String>,
+        job: NewJob<Out>,
+        options: CallOptions,
+        undo: U,
+    ) -> impl Future<Output = Result<Out, JobError>>
+    where
+        Out: DeserializeOwned,
+        U: FnOnce(Out, Step) -> UndoFut + Send + Sync + 'static,
+        UndoFut: Future<Output = Result<(), JobError>> + Send + 'static,
+    {
+        let mut code = Some(child_undo(self.coding(), undo));
+        let undo = self.undo_of_call(move |_| code.take().expect("a call has one child"));
+        Use::new(self, name.into()).call(self.call_entry(job, options.with_undo()), Some(undo))
+    }
+
+    fn call_entry<Out>(&self, job: NewJob<Out>, options: CallOptions) -> Result<CallEntry, String> {
+        match options.concurrency {
             Some(_) => Err("expected no concurrency for one call. Use call_all".to_owned()),
             None => options.entry_for(job.of_old_journal(self.has_old_journal()), &self.tenant_id),
-        })
+        }
+    }
+
+    pub(super) fn undo_of_call(&self, code_for: impl FnMut(usize) -> UndoCode + Send + Sync + 'static) -> Undo {
+        Undo::Call { code_for: Box::new(code_for), job_id: self.id(), plan: self.plan_of(Tries::default(), false) }
     }
 
     /// Like [`call`](Self::call), for the latest version of a process. The result is its variables.
@@ -55,7 +83,7 @@ impl<T> Job<T> {
         variables: impl Serialize,
     ) -> impl Future<Output = Result<Out, JobError>> {
         let target = Some(call_entry::Target::ProcessId(process_id.into()));
-        Use::new(self, name.into()).call(object_text(&variables).map(|variables| CallEntry { target, variables, ..Default::default() }))
+        Use::new(self, name.into()).call(object_text(&variables).map(|variables| CallEntry { target, variables, ..Default::default() }), None)
     }
 
     /// Starts a job that outlives this one, and does not wait for it. It is a step around [`Client::enqueue`](crate::Client::enqueue),
@@ -90,7 +118,7 @@ impl<T> Job<T> {
             }
             match Box::pin(client.enqueue_one(job)).await {
                 Ok(run) => Ok(Enqueued { key: run.process_instance_key.to_string() }),
-                Err(error) if error.code() == Code::InvalidArgument => Err(JobError::permanent(error)),
+                Err(error) if error.code() == Code::InvalidArgument || error.is_too_large() => Err(JobError::permanent(error)),
                 Err(error) => Err(error.into()),
             }
         });
@@ -99,10 +127,15 @@ impl<T> Job<T> {
 }
 
 impl Use {
-    async fn call<V: DeserializeOwned>(mut self, call: Result<CallEntry, String>) -> Result<V, JobError> {
+    async fn call<V: DeserializeOwned>(mut self, call: Result<CallEntry, String>, mut undo: Option<Undo>) -> Result<V, JobError> {
         self.note_polled();
         let call = self.accepted(call.map(|call| opening(Kind::Call(call)))).await;
-        let entry = self.open(EntryKind::Call, call).await;
+        let entry = {
+            let asked = self.ask(EntryKind::Call, call).await;
+            asked.note_undo(&mut undo, |entry| entry.fan_out.is_none());
+            asked.entry().await
+        };
+        let entry = self.unless_refused(entry).await;
         if entry.fan_out.is_some() {
             return self.unfit("the journal has it as a call_all. Guard the change with job.patched").await;
         }

@@ -8,6 +8,7 @@ use tokio::time::timeout;
 use tonic::Code;
 
 use super::journal::{Entries, Journal};
+use super::names::label_of;
 use super::replay::{Action, Replay, Rules, Run};
 use super::turns::PolledHandler;
 use super::waiting::Idle;
@@ -168,8 +169,8 @@ impl Run {
         let error = ended.and_then(|result| self.ended(journal, result).err()).filter(|_| self.execution.has_unread());
         let problem = error.map(|error| format!("the handler has failed before the end of its journal: {error}"));
         let lacks_undo = self.undos.missing.first().map(|position| {
-            let name = &journal.settled[*position].name;
-            format!("the handler does not come to the step '{name}' with an undo. Guard the change with job.patched")
+            let entry = &journal.settled[*position];
+            format!("the handler does not come to {} with an undo. Guard the change with job.patched", label_of(entry.kind(), &entry.name))
         });
         self.stopped.take().map(|stop| stop.problem).or(problem).or(lacks_undo).or_else(|| self.old.as_ref()?.problem_of_new_run())
     }

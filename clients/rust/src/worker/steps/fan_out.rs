@@ -13,7 +13,9 @@ use super::call_options::CallOptions;
 use super::digest::digest_of;
 use super::journal::{PART_BYTES_MAX, WRITE_TIMEOUT, is_refusal};
 use super::names::entry_of;
+use super::options::Step;
 use super::replay::Replay;
+use super::undo::{Undo, child_undo};
 use super::uses::{Use, decode};
 use crate::client::{READ_OUTCOMES, as_object, object_text};
 use crate::contract::millrace::v1::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
@@ -44,7 +46,44 @@ impl<T> Job<T> {
         inputs: impl IntoIterator<Item = impl Borrow<In>>,
         options: CallOptions,
     ) -> impl Future<Output = Vec<Result<Out, JobError>>> {
-        let inputs: Vec<_> = inputs.into_iter().collect();
+        let (all, old_digest) = self.fan_out_entry(job, &inputs.into_iter().collect::<Vec<_>>(), options);
+        Use::new(self, name.into()).call_all(all, old_digest, None)
+    }
+
+    /// Like [`call_all`](Self::call_all), with code that takes back each completed job when this run is canceled or fails for good,
+    /// even if other jobs have not ended. It gets the input and the result of each, from the last input to the first. It has the
+    /// attempts of this job, and is otherwise like the [undo of a step](Self::step_with_undo).
+    pub fn call_all_with_undo<In, Out, U, UndoFut>(
+        &self,
+        name: impl Into<String>,
+        job: JobDefinition<In, Out>,
+        inputs: impl IntoIterator<Item = impl Borrow<In>>,
+        options: CallOptions,
+        undo: U,
+    ) -> impl Future<Output = Vec<Result<Out, JobError>>>
+    where
+        In: Serialize + Clone + Send + Sync + 'static,
+        Out: DeserializeOwned,
+        U: Fn(In, Out, Step) -> UndoFut + Send + Sync + 'static,
+        UndoFut: Future<Output = Result<(), JobError>> + Send + 'static,
+    {
+        let inputs: Vec<In> = inputs.into_iter().map(|input| input.borrow().clone()).collect();
+        let (all, old_digest) = self.fan_out_entry(job, &inputs, options.with_undo());
+        let (coding, undo) = (self.coding(), Arc::new(undo));
+        let undo = self.undo_of_call(move |index| {
+            let (undo, input) = (undo.clone(), inputs[index].clone());
+            child_undo(coding.clone(), move |result, step| undo(input, result, step))
+        });
+        Use::new(self, name.into()).call_all(all, old_digest, Some(undo))
+    }
+
+    /// Also returns the digest that an old journal may have for these inputs.
+    fn fan_out_entry<In: Serialize, Out>(
+        &self,
+        job: JobDefinition<In, Out>,
+        inputs: &[impl Borrow<In>],
+        options: CallOptions,
+    ) -> (Result<CallAllEntry, String>, Option<u32>) {
         let texts_by = |write: &dyn Fn(&In) -> Result<String, String>| -> Result<Vec<String>, String> {
             inputs.iter().map(|input| write(input.borrow()).map(|text| if text.is_empty() { "{}".to_owned() } else { text })).collect()
         };
@@ -61,7 +100,7 @@ impl<T> Job<T> {
             let digest = if self.coding().is_on() { 0 } else { digest_of(&inputs) };
             Ok(CallAllEntry { call, total: inputs.len() as u32, offset: 0, inputs, concurrency: concurrency.unwrap_or(0), digest })
         });
-        Use::new(self, name.into()).call_all(all, old_digest)
+        (all, old_digest)
     }
 }
 
@@ -70,17 +109,20 @@ impl Use {
         mut self,
         all: Result<CallAllEntry, String>,
         old_digest: Option<u32>,
+        mut undo: Option<Undo>,
     ) -> Vec<Result<V, JobError>> {
         self.note_polled();
         let all = self.accepted(all).await;
         let (total, digest) = (all.total, all.digest);
         let asked = self.ask(EntryKind::Call, Box::new(NewEntry { call_all: Some(all), ..Default::default() })).await;
+        let is_same = |called: u32| called == digest || called == 0 || digest == 0 || Some(called) == old_digest;
+        let fits = |entry: &JournalEntry| entry.fan_out.is_some_and(|called| called.total == total && is_same(called.digest));
+        asked.note_undo(&mut undo, fits);
         let entry = asked.entry().await;
         if let Some(failure) = entry.failure {
             return self.stop(&failure.message, failure.r#type != "JournalFull").await;
         }
-        let fits = |called: u32| called == digest || called == 0 || digest == 0 || Some(called) == old_digest;
-        if !entry.fan_out.is_some_and(|called| called.total == total && fits(called.digest)) {
+        if !fits(&entry) {
             return self.unfit(CHANGED).await;
         }
         let result_of = |JournalEntry { value, failure, .. }| match failure {
@@ -118,6 +160,16 @@ impl Replay {
     where
         Fut: Future<Output = Result<Vec<JournalEntry>, Error>>,
     {
+        let outcomes = self.outcomes(fan_out, read).await?;
+        self.lock().requests.entry(request).and_modify(|request| request.outcomes = Some(outcomes));
+        Ok(())
+    }
+
+    /// Reads all pages of the outcomes of a fan-out, and decodes them.
+    pub(super) async fn outcomes<Fut>(&self, fan_out: FanOut, read: impl Fn(u32) -> Fut) -> Result<Vec<JournalEntry>, Error>
+    where
+        Fut: Future<Output = Result<Vec<JournalEntry>, Error>>,
+    {
         let mut outcomes = Vec::new();
         while outcomes.len() < fan_out.total as usize {
             let page = read(outcomes.len() as u32).await?;
@@ -129,8 +181,7 @@ impl Replay {
                 outcomes.push(self.coding.decode_entry(outcome).await?);
             }
         }
-        self.lock().requests.entry(request).and_modify(|request| request.outcomes = Some(outcomes));
-        Ok(())
+        Ok(outcomes)
     }
 }
 

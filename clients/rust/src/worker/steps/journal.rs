@@ -35,6 +35,8 @@ pub(in crate::worker) const INTERRUPTED_HEADER: &str = "millrace:interrupted";
 /// The variables of the job have the checkpoint of a step.
 pub(in crate::worker) const CHECKPOINT_HEADER: &str = "millrace:stepCheckpoint";
 
+const FORMAT_OF_CALL_WITH_UNDO: u32 = 2028;
+
 /// Longest time for one try of a write.
 pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB.
@@ -195,6 +197,15 @@ pub(super) struct Write {
     pub(super) stay: Option<Duration>,
 }
 
+/// A call with an undo names a later format than it has, so that a broker which would ignore the undo refuses it.
+fn format_of(entry: &NewEntry) -> u32 {
+    let call = match &entry.kind {
+        Some(new_entry::Kind::Call(call)) => Some(call),
+        _ => entry.call_all.as_ref().and_then(|all| all.call.as_ref()),
+    };
+    if call.is_some_and(|call| call.has_undo()) { FORMAT_OF_CALL_WITH_UNDO } else { FORMAT.into() }
+}
+
 /// Moves the entries that fit into a request. It has at most one part of a fan-out.
 fn take_part(entries: &mut Vec<NewEntry>) -> Vec<NewEntry> {
     let (mut size, mut fan_outs) = (0, 0);
@@ -239,7 +250,7 @@ impl Claim {
             self.encode_entries(&mut steps, has_names).await?;
             marks.extend(steps.into_iter().map(|step| StepRef { name: step.name, occurrence: step.occurrence }));
         }
-        write.entries.iter_mut().for_each(|entry| entry.edition = Some(FORMAT.into()));
+        write.entries.iter_mut().for_each(|entry| entry.edition = Some(format_of(entry)));
         Ok(())
     }
 }

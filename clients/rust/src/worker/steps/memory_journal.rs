@@ -92,7 +92,9 @@ impl MemoryJournal {
         let lost = JobError::of_type("Lost", "it has lost a race".to_owned());
         let has_lost =
             |open: &mut Open| open.entry.kind() != EntryKind::Step && open.race.names.iter().any(|name| self.decided.contains(name));
-        self.settled.extend(self.open.extract_if(.., has_lost).map(|open| lost.written_into(open.entry)));
+        // A call has its result from the start, but only one that has become due counts as completed.
+        let unfinished = |open: Open| lost.written_into(JournalEntry { has_undo: None, ..open.entry });
+        self.settled.extend(self.open.extract_if(.., has_lost).map(unfinished));
     }
 
     /// Moves the clock until an entry settles. The error says that none ever will.
@@ -114,11 +116,12 @@ impl MemoryJournal {
         }
         if let Some(all) = new.call_all {
             let call = all.call.unwrap_or_default();
-            let outcomes: Option<_> = all.inputs.iter().map(|input| self.answer(&call, input, JournalEntry::default())).collect();
+            let outcomes: Option<Vec<_>> = all.inputs.iter().map(|input| self.answer(&call, input, JournalEntry::default())).collect();
             let fan_out = Some(FanOut { number: self.outcomes.len() as u32, total: all.total, digest: all.digest });
             let due_at = outcomes.is_some().then_some(now);
+            let has_undo = call.has_undo.filter(|_| outcomes.iter().flatten().any(|child| child.failure.is_none()));
             self.outcomes.push(outcomes.unwrap_or_default());
-            return due(JournalEntry { fan_out, ..entry }, due_at);
+            return due(JournalEntry { fan_out, has_undo, ..entry }, due_at);
         }
         match new.kind {
             Some(Kind::Step(step)) => {
@@ -150,7 +153,7 @@ impl MemoryJournal {
     fn answer(&mut self, call: &CallEntry, input: &str, entry: JournalEntry) -> Option<JournalEntry> {
         let (Target::JobType(target) | Target::ProcessId(target)) = call.target.as_ref()?;
         match self.answers.get_mut(target)?(input) {
-            Ok(value) => Some(JournalEntry { value, ..entry }),
+            Ok(value) => Some(JournalEntry { value, has_undo: call.has_undo, ..entry }),
             Err(error) if error.bpmn_code().is_some() => Some(error.written_into(entry)),
             Err(error) => call.fail_when_exhausted().then(|| JobError::of_type("Failed", error.to_string()).written_into(entry)),
         }

@@ -321,7 +321,10 @@ impl Run {
         let was_dropped = |number: u64| self.old.as_ref().is_some_and(|old| old.was_dropped(number));
         let awaited =
             self.requests.iter().filter(|(number, request)| request.awaited.is_some() && !request.has_lost() && !was_dropped(**number));
-        awaited.filter_map(|(number, request)| Some((journal.position(&request.id)?, *number))).min()
+        // A fan-out that the end of the run has stopped is in the journal only for its undo. The handler goes on waiting for it.
+        let is_only_for_undo = |entry: &JournalEntry| journal.is_undoing && entry.fan_out.is_some() && entry.failure.is_some();
+        let settled = awaited.filter_map(|(number, request)| Some((journal.position(&request.id)?, *number)));
+        settled.filter(|(position, _)| !is_only_for_undo(&journal.settled[*position])).min()
     }
 
     pub(super) fn hand_over_settled(&mut self, journal: &Entries, (position, number): (usize, u64)) -> Action {

@@ -11,6 +11,7 @@ use super::names::EntryId;
 use super::replay::{Replay, Run, new_step};
 use super::tries::retry_mark_of;
 use super::turns::Awaited;
+use super::undo::Undo;
 use crate::client::millis;
 use crate::contract::millrace::v1::new_entry::Kind;
 use crate::contract::millrace::v1::{EntryKind, JournalEntry, NewEntry};
@@ -209,6 +210,16 @@ impl Asked<'_> {
             }
         }
         pending().await
+    }
+
+    /// Takes the undo of a call, if the run needs it. With other inputs than at first it would take back the wrong items, so the entry
+    /// must also pass `fits`.
+    pub(super) fn note_undo(&self, undo: &mut Option<Undo>, fits: impl FnOnce(&JournalEntry) -> bool) {
+        self.replay.with(|run, journal| {
+            if journal.position(&self.id).is_some_and(|position| fits(&journal.settled[position])) {
+                run.undos.note(journal, &self.id, undo);
+            }
+        });
     }
 
     /// For a step whose result cannot be written.

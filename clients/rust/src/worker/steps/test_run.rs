@@ -116,8 +116,8 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         Err(JobError::permanent(format!("expected the handler to end within {REPLAYS_MAX} replays, but it goes on")))
     }
 
-    /// Ends the run as a cancellation or a final failure does: it runs the [undos](Job::step_with_undo) of the steps so far, the last
-    /// first. It fails if an undo fails, or if the replay does not come to its step. A further call goes on with that undo.
+    /// Ends the run as a cancellation or a final failure does: it runs the [undos](Job::step_with_undo) of the steps and calls so far,
+    /// the last first. It fails if an undo fails, or if the replay does not come to its step. A further call goes on with that undo.
     pub async fn undo(&mut self) -> Result<(), JobError> {
         self.is_undoing = true;
         self.journal.close_open();
@@ -208,9 +208,10 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
     }
 
     async fn run_undos(&mut self, replay: &Replay, signal: &Signal) -> Result<Option<Result<String, JobError>>, JobError> {
-        let (positions, undos): (Vec<_>, Vec<_>) = replay.take_undos()?.into_iter().unzip();
-        for (index, undo) in undos.into_iter().enumerate() {
-            let Undone { entry, error, pause } = replay.run_undo(signal, &positions[index..], undo).await;
+        let outcomes = &self.journal.outcomes;
+        let mut pending = replay.pending_undos(|fan_out, _| ready(Ok(outcomes[fan_out as usize].clone()))).await?;
+        while let Some(undo) = pending.pop_front() {
+            let Undone { entry, error, pause } = replay.run_undo(signal, undo, &pending).await;
             self.write(replay, replay.with(|run, journal| run.write(journal, entry.into_iter().collect())))?;
             self.journal.now += pause.unwrap_or_default();
             if let Some(error) = error {

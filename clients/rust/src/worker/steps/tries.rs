@@ -132,7 +132,7 @@ impl Use {
         }
         let step_id = format!("{job_id}:{}:{}", self.name, replay.map_or(1, |replay| replay.lock().next_id(EntryKind::Step, &self.name).2));
         let (has_undo, mut count, mut needs_replay) = (undo.is_some(), 0, false);
-        let mut undo = undo.map(|code| Undo { code, step_id: step_id.clone(), plan: plan.clone() });
+        let mut undo = undo.map(|code| Undo::Step { code, step_id: step_id.clone(), plan: plan.clone() });
         let checkpoints = || replay.map(|replay| replay.lock().checkpoints);
         loop {
             count += 1;

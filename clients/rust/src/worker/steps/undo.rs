@@ -1,42 +1,78 @@
-//! Undoes the steps of a run that was canceled or has failed for good. A replay finds their undos.
+//! Runs the undos of a run that was canceled or has failed for good. The journal says which steps and calls have an undo, but not its
+//! code, so the handler is first replayed until it has passed each of these closures again.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::future::ready;
 use std::pin::Pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::driver::Driver;
 use super::journal::Entries;
-use super::names::{EntryId, UNDO, UNDONE, entry_of, id_of, named, only_step, sequel_of};
+use super::names::{EntryId, UNDO, UNDONE, entry_of, id_of, label_of, named, only_step, sequel_of};
 use super::options::Step;
 use super::replay::{Action, Replay, Run, new_step};
 use super::tries::{Plan, ends_tries, retry_mark, retry_mark_of, run_limited};
+use super::uses::decode;
 use super::waiting::Idle;
 use crate::client::millis;
-use crate::contract::millrace::v1::{JournalEntry, NewEntry, UndoEntry};
-use crate::{JobError, Signal};
+use crate::coding::Coding;
+use crate::contract::millrace::v1::{EntryKind, JournalEntry, NewEntry, UndoEntry};
+use crate::run_result::read_run_result;
+use crate::worker::coded::failure_of;
+use crate::{Error, JobError, Signal};
 
-/// In the message of a failed undo.
+/// How many of the remaining undos the message of a failed one names.
 const NAMED_UNDOS_MAX: usize = 10;
 
 pub(super) type UndoWork = Pin<Box<dyn Future<Output = Result<(), JobError>> + Send>>;
-/// It gets the JSON text of the step's result.
+/// It gets the JSON text of the result of the step or child.
 pub(super) type UndoCode = Box<dyn FnOnce(&str, Step) -> UndoWork + Send + Sync>;
 
-pub(super) struct Undo {
-    pub(super) code: UndoCode,
-    /// The idempotency key of its step.
-    pub(super) step_id: String,
-    pub(super) plan: Plan,
+/// The undo that a replayed handler has passed to a step or call.
+pub(super) enum Undo {
+    /// `step_id` is the idempotency key of the step.
+    Step { code: UndoCode, step_id: String, plan: Plan },
+    /// `code_for` is called at most once for the index of each child.
+    Call { code_for: Box<dyn FnMut(usize) -> UndoCode + Send + Sync>, job_id: String, plan: Plan },
 }
 
-/// By the positions of the steps that are not undone yet.
+/// The undo of one step or one child, ready to run.
+pub(super) struct PendingUndo {
+    code: UndoCode,
+    /// Its idempotency key, without the suffix `:undo`.
+    key: String,
+    plan: Plan,
+    name: String,
+    /// The journal entry that records its success.
+    record: EntryId,
+    /// JSON text.
+    result: String,
+}
+
+/// The entries that need an undo, by their positions in the journal. They are `missing` until the replay has reached them.
 #[derive(Default)]
 pub(super) struct Undos {
     pub(super) missing: BTreeSet<usize>,
     pub(super) noted: BTreeMap<usize, Undo>,
+}
+
+/// Wraps the undo of a child, so that it gets the decoded result.
+pub(super) fn child_undo<Out, U, Fut>(coding: Coding, undo: U) -> UndoCode
+where
+    Out: DeserializeOwned,
+    U: FnOnce(Out, Step) -> Fut + Send + Sync + 'static,
+    Fut: Future<Output = Result<(), JobError>> + Send + 'static,
+{
+    Box::new(move |result: &str, step| -> UndoWork {
+        match decode(&coding, result, read_run_result) {
+            Ok(result) => Box::pin(undo(result, step)),
+            Err(problem) => Box::pin(ready(Err(JobError::stopped(&problem)))),
+        }
+    })
 }
 
 impl Undos {
@@ -86,44 +122,79 @@ pub(super) struct Undone {
 }
 
 impl Replay {
-    /// The undos that the replay has found, with their positions, the last first. It fails if one is missing.
-    pub(super) fn take_undos(&self) -> Result<Vec<(usize, Undo)>, JobError> {
+    /// The undos that the journal has not recorded, the last first. `read` gets the number of a fan-out and the offset of a page of its
+    /// outcomes. It fails if the replay has missed an undo.
+    pub(super) async fn pending_undos<Fut>(&self, read: impl Fn(u32, u32) -> Fut) -> Result<VecDeque<PendingUndo>, JobError>
+    where
+        Fut: Future<Output = Result<Vec<JournalEntry>, Error>>,
+    {
+        let mut pending = VecDeque::new();
+        for (position, undo) in self.take_undos()? {
+            let entry = self.entry_at(position);
+            let (mut code_for, job_id, plan) = match undo {
+                Undo::Call { code_for, job_id, plan } => (code_for, job_id, plan),
+                Undo::Step { code, step_id, plan } => {
+                    let record = sequel_of(&entry.name, "undo", position);
+                    pending.push_front(PendingUndo { code, key: step_id, plan, name: entry.name, record, result: entry.value });
+                    continue;
+                }
+            };
+            let children = match entry.fan_out {
+                Some(fan_out) => self.outcomes(fan_out, |offset| read(fan_out.number, offset)).await.map_err(|error| failure_of(&error))?,
+                None => vec![entry.clone()],
+            };
+            for (index, child) in children.into_iter().enumerate().filter(|(_, child)| child.failure.is_none()) {
+                let indexed = format!("{}#{index}", entry.name);
+                let key = format!("{job_id}:{indexed}:{}", entry.occurrence);
+                let (name, what) =
+                    if entry.fan_out.is_some() { (indexed, format!("undo {index}")) } else { (entry.name.clone(), "undo".to_owned()) };
+                let record = sequel_of(&entry.name, &what, position);
+                pending.push_front(PendingUndo { code: code_for(index), key, plan: plan.clone(), name, record, result: child.value });
+            }
+        }
+        pending.retain(|undo| self.journal.lock().position(&undo.record).is_none());
+        Ok(pending)
+    }
+
+    fn take_undos(&self) -> Result<BTreeMap<usize, Undo>, JobError> {
         let Undos { missing, noted } = std::mem::take(&mut self.lock().undos);
-        let Some(position) = missing.first() else { return Ok(noted.into_iter().rev().collect()) };
-        let (name, mut run) = (self.step_at(*position).name, self.lock());
-        let cause = run.stopped.take().map_or_else(|| "the replay has not come to it with an undo".to_owned(), |stop| stop.problem);
+        let Some(position) = missing.first() else { return Ok(noted) };
+        let (entry, mut run) = (self.entry_at(*position), self.lock());
+        let inputs = if entry.kind() == EntryKind::Call { " and the same inputs" } else { "" };
+        let cause = run.stopped.take().map_or_else(|| format!("the replay has not come to it with an undo{inputs}"), |stop| stop.problem);
         let remedy = "Deploy code that has it. If the run has an incident, retry it, or cancel it again to end it without undo";
-        let problem = format!("the worker cannot undo the step '{name}': {cause}. {remedy}");
+        let problem = format!("the worker cannot undo {}: {cause}. {remedy}", label_of(entry.kind(), &entry.name));
         run.stop(problem.clone(), true);
         Err(JobError::stopped(&problem))
     }
 
-    /// Tries the first of these undos, which are those that are left. The journal counts the tries of a step that has its own
-    /// attempts. Any other undo uses those of the job.
-    pub(super) async fn run_undo(&self, signal: &Signal, left: &[usize], undo: Undo) -> Undone {
-        let (Undo { code, step_id, plan }, step, began_at) = (undo, self.step_at(left[0]), Instant::now());
-        let undone = run_limited(signal, format!("{step_id}:undo"), plan.own.timeout, |argument| code(&step.value, argument)).await;
+    /// Tries an undo once. `later` are those that would follow. The journal counts the tries of a step that has its own attempts. Any
+    /// other undo uses those of the job.
+    pub(super) async fn run_undo(&self, signal: &Signal, undo: PendingUndo, later: &VecDeque<PendingUndo>) -> Undone {
+        let (PendingUndo { code, key, plan, name, record, result }, began_at) = (undo, Instant::now());
+        let undone = run_limited(signal, format!("{key}:undo"), plan.own.timeout, |argument| code(&result, argument)).await;
         let took = millis(began_at.elapsed());
         let Err(error) = undone.map_err(JobError::into_failure) else {
-            return Undone { entry: Some(new_step(entry_of(sequel_of(&step.name, "undo", left[0])), took)), error: None, pause: None };
+            return Undone { entry: Some(new_step(entry_of(record), took)), error: None, pause: None };
         };
         let (length, count) = self.with(|_, journal| {
             let failures = journal.settled.iter().rev().take_while(|entry| entry.failure.is_some() && retry_mark_of(entry) == Some(true));
             (journal.settled.len(), failures.count() as u32 + 1)
         });
-        let (failed, is_retried) = (error.written_into(entry_of(sequel_of(&step.name, "undo failed", length))), count < plan.attempts());
+        let (failed, is_retried) = (error.written_into(entry_of(sequel_of(&name, "undo failed", length))), count < plan.attempts());
         let is_counted = plan.own.attempts.is_some() && !ends_tries(&failed);
         let pause = (is_counted && is_retried).then(|| plan.pause_after(count).max(error.backoff().unwrap_or_default()));
-        let mut names: Vec<_> = left.iter().take(NAMED_UNDOS_MAX).map(|position| format!("'{}'", self.step_at(*position).name)).collect();
-        names.extend((left.len() > NAMED_UNDOS_MAX).then(|| format!("{} more", left.len() - NAMED_UNDOS_MAX)));
+        let left = [&name].into_iter().chain(later.iter().map(|undo| &undo.name));
+        let mut names: Vec<_> = left.take(NAMED_UNDOS_MAX).map(|name| format!("'{name}'")).collect();
+        names.extend((later.len() >= NAMED_UNDOS_MAX).then(|| format!("{} more", later.len() + 1 - NAMED_UNDOS_MAX)));
         let remedy = format!("Fix the cause and retry the run. Canceling it now ends it without the undo of {}", names.join(", "));
-        let message = format!("The undo of '{}' failed: {}. {remedy}", step.name, error.to_string().trim_end_matches('.'));
+        let message = format!("The undo of '{name}' failed: {}. {remedy}", error.to_string().trim_end_matches('.'));
         let error = if is_counted { JobError::permanent(message) } else { error.reworded(message) };
         let entry = is_counted.then(|| new_step(JournalEntry { value: retry_mark(is_retried).to_owned(), ..failed }, took));
         Undone { entry, error: Some(error), pause }
     }
 
-    fn step_at(&self, position: usize) -> JournalEntry {
+    fn entry_at(&self, position: usize) -> JournalEntry {
         self.journal.lock().settled[position].clone()
     }
 }
@@ -131,16 +202,17 @@ impl Replay {
 impl Driver<'_> {
     /// Runs the undos, the last first. After them the broker ends the run, and the worker drops this future.
     pub(super) async fn undo(&self) -> Result<String, JobError> {
-        let (positions, undos): (Vec<_>, Vec<_>) = match self.replay.take_undos() {
-            Ok(undos) => undos.into_iter().unzip(),
+        let read = |fan_out, offset| self.session.outcomes_page(self.claim, fan_out, offset);
+        let mut pending = match self.replay.pending_undos(read).await {
+            Ok(pending) => pending,
             Err(error) => return Err(self.unless_handed_back(error).await),
         };
-        for (index, undo) in undos.into_iter().enumerate() {
+        while let Some(undo) = pending.pop_front() {
             self.check_lease().await;
             if self.session.demand.is_cancelled() {
                 return self.give_back().await;
             }
-            let Undone { entry, error, pause } = self.replay.run_undo(self.signal, &positions[index..], undo).await;
+            let Undone { entry, error, pause } = self.replay.run_undo(self.signal, undo, &pending).await;
             if let Some(entry) = entry {
                 self.write_alone(entry).await?;
             }

@@ -4,6 +4,7 @@ import dev.millrace.contract.v1.CallAllEntry;
 import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.NewEntry;
+import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -42,6 +43,10 @@ final class CallAll<O> {
     this.concurrency = concurrency;
   }
 
+  Type resultType() {
+    return job.resultType;
+  }
+
   /** Whether the entry was made of these inputs. */
   boolean fits(JournalEntry entry, int digest) {
     var fanOut = entry.getFanOut();
@@ -51,10 +56,15 @@ final class CallAll<O> {
   }
 
   CallOutcome<O> outcomeOf(Journal journal, String name, JournalEntry written) {
-    var entry = journal.revealed(written.toBuilder().setKind(EntryKind.ENTRY_KIND_CALL).build());
+    var entry = revealed(journal, written);
     return entry.hasFailure()
         ? new CallOutcome<>(null, Entries.errorOf(json, name, entry, null))
         : new CallOutcome<>(Entries.<O>valueOf(journal, entry, job.resultType), null);
+  }
+
+  /** Gives an outcome the form of the entry of a single call. */
+  static JournalEntry revealed(Journal journal, JournalEntry outcome) {
+    return journal.revealed(outcome.toBuilder().setKind(EntryKind.ENTRY_KIND_CALL).build());
   }
 
   List<NewEntry.Builder> parts(int digest) {

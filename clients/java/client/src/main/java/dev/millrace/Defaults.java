@@ -8,6 +8,9 @@ final class Defaults {
   /** The format of runs, journals and outbox rows, which store it in the field {@code edition}. */
   static final int FORMAT = 2027;
 
+  /** What such a call names in its place, so that a broker which would ignore the undo refuses. */
+  static final int FORMAT_OF_CALL_WITH_UNDO = 2028;
+
   private Defaults() {}
 
   static void checkEdition(int year) {

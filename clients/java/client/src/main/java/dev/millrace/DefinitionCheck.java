@@ -10,6 +10,7 @@ import java.util.List;
 final class DefinitionCheck {
   private static final String CODE = "worker-definition-differs";
   private static final int UNSET_ATTEMPTS = 1;
+  private static final int UNSET_BACKOFF = 2;
   private static final int UNSET_END = 4;
 
   record Difference(String option, Object defined, Object actual) {}
@@ -30,6 +31,13 @@ final class DefinitionCheck {
       copy.setRunFailsWhenExhausted(defined.getFailWhenExhausted());
     }
     return copy.build();
+  }
+
+  /** Whether the steps of a job pause as its definition says, since its caller has not said. */
+  static boolean suppliesBackoff(JobOptions defined, ActivatedJob job) {
+    return defined != null
+        && defined.hasBackoffFromMs()
+        && (job.getRunUnsetOptions() & UNSET_BACKOFF) != 0;
   }
 
   /** The broker takes those options over from a failure. */

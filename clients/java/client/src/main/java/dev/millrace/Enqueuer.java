@@ -51,7 +51,7 @@ final class Enqueuer {
   long enqueueOnce(NewJob<?> job, Step step, Json json, ActivatedJob caller) {
     try {
       var request =
-          requestOf(job, json, caller.getTenantId())
+          JobFailure.unlessBadArgument(() -> requestOf(job, json, caller.getTenantId()))
               .setCallerJobKey(caller.getKey())
               .setCallerLeaseToken(caller.getJobLeaseToken());
       if (request.hasSequence() || request.hasIfExists()) {
@@ -62,7 +62,7 @@ final class Enqueuer {
       }
       return client.wire().enqueueJob(request).getProcessInstanceKey();
     } catch (MillraceException e) {
-      throw e.code() == ErrorCode.INVALID_ARGUMENT ? JobFailure.permanent(e) : e;
+      throw e.code() == ErrorCode.INVALID_ARGUMENT || e.isTooLarge() ? JobFailure.permanent(e) : e;
     }
   }
 

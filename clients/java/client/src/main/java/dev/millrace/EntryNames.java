@@ -119,6 +119,10 @@ final class EntryNames {
     return step(suffixed(name, " (undo)"), position + 1);
   }
 
+  static Entries.Id undoOfChild(String fanOut, int position, int index) {
+    return step(suffixed(fanOut, " (undo " + index + ")"), position + 1);
+  }
+
   static Entries.Id failedUndo(String name, int position) {
     return step(suffixed(name, " (undo failed)"), position + 1);
   }

@@ -357,8 +357,15 @@ final class Execution {
       }
     }
     isCaughtUp |= isLast;
-    strands.give(first.getValue().strand);
+    if (!isOnlyForUndo(journal.get(first.getValue().id).entry())) {
+      strands.give(first.getValue().strand);
+    }
     return true;
+  }
+
+  /** The handler goes on waiting for a fan-out that the end of the run has stopped. */
+  private boolean isOnlyForUndo(JournalEntry entry) {
+    return undoing != null && entry.hasFanOut() && entry.hasFailure();
   }
 
   /** The first end counts, unless a write fails after that of the handler. */

@@ -532,13 +532,24 @@ public final class Job {
    * @param timeout null for none
    */
   public <O> O call(String name, NewJob<O> job, Duration timeout) throws InterruptedException {
+    return call(name, job, timeout, null);
+  }
+
+  /**
+   * A call whose job, once it has completed, is undone like a step. The undo runs in this worker,
+   * with the attempts of this job.
+   *
+   * @param undo null for none
+   */
+  public <O> O call(String name, NewJob<O> job, Duration timeout, Step.Undo<O> undo)
+      throws InterruptedException {
     return steps()
-        .await(
-            EntryKind.ENTRY_KIND_CALL,
+        .call(
             name,
             itemKey,
             job.resultType,
-            () -> Entries.call(json, job, timeout, !run.hasOldJournal()));
+            () -> Entries.call(json, job, timeout, !run.hasOldJournal()),
+            CallUndo.of(undo));
   }
 
   /** Calls the latest version of a process, whose result is its variables. */
@@ -584,9 +595,27 @@ public final class Job {
       int concurrency,
       Consumer<NewJob<O>> options)
       throws InterruptedException {
+    return callAll(name, job, inputs, concurrency, options, null);
+  }
+
+  /**
+   * The same with an undo for each job that has completed, even if others have not ended. They are
+   * undone like steps, from the last input to the first.
+   *
+   * @param undo null for none
+   */
+  public <I, O> List<CallOutcome<O>> callAll(
+      String name,
+      JobDefinition<I, O> job,
+      List<? extends I> inputs,
+      int concurrency,
+      Consumer<NewJob<O>> options,
+      Step.ChildUndo<I, O> undo)
+      throws InterruptedException {
     var each = job.job(null);
     options.accept(each);
-    return steps().callAll(name, itemKey, new CallAll<>(json, each, inputs, concurrency));
+    var call = new CallAll<>(json, each, inputs, concurrency);
+    return steps().callAll(name, itemKey, call, CallUndo.of(undo, inputs));
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.millrace;
 
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /** A failure that says how the job goes on. Any other exception leaves that to the job type. */
 public final class JobFailure extends RuntimeException {
@@ -35,6 +36,17 @@ public final class JobFailure extends RuntimeException {
   /** Another attempt would not help: the broker raises an incident. */
   public static JobFailure permanent(Throwable cause) {
     return new JobFailure(textOf(cause), cause, 0, null);
+  }
+
+  /** Encodes an argument. What cannot be encoded would fail each further attempt, too. */
+  static <T> T unlessBadArgument(Supplier<T> encode) {
+    try {
+      return encode.get();
+    } catch (CodecException e) {
+      throw e.isFinal() ? permanent(e) : e;
+    } catch (IllegalArgumentException e) {
+      throw permanent(e);
+    }
   }
 
   /** The failure of this step is in the journal. */

@@ -215,7 +215,7 @@ final class Journal {
         part.clearEntries();
         size = 0;
       }
-      part.addEntries(isOld ? entry : entry.toBuilder().setEdition(Defaults.FORMAT).build());
+      part.addEntries(withFormat(entry));
       size += entry.getSerializedSize();
     }
     if (request.hasMarks()) {
@@ -227,6 +227,13 @@ final class Journal {
     }
     // Only the last part parks. Its answer has all that has settled beyond what is known.
     return writePart(request.clearEntries().addAllEntries(part.getEntriesList()));
+  }
+
+  private NewEntry withFormat(NewEntry entry) {
+    if (entry.getCall().getHasUndo() || entry.getCallAll().getCall().getHasUndo()) {
+      return entry.toBuilder().setEdition(Defaults.FORMAT_OF_CALL_WITH_UNDO).build();
+    }
+    return isOld ? entry : entry.toBuilder().setEdition(Defaults.FORMAT).build();
   }
 
   /** Reads all outcomes of a fan-out. The lock is released meanwhile. */

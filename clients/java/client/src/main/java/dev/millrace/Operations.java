@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -124,7 +125,7 @@ final class Operations {
     return locked(
         () -> {
           if (request.hasUndo && execution.undoing != null) {
-            execution.undoing.note(request.id, tries);
+            execution.undoing.note(request.id, _ -> tries);
           }
           return execution.await(request);
         });
@@ -157,6 +158,31 @@ final class Operations {
     return valueOf(name, open(strand, id, () -> List.of(make.get())), type);
   }
 
+  /** The call of one job. {@code undo} may be null. */
+  <T> T call(String name, String key, Type type, Supplier<NewEntry.Builder> make, CallUndo<T> undo)
+      throws InterruptedException {
+    var label = "the call '" + name + "'";
+    var strand = operation(label);
+    var id = unique(label, EntryKind.ENTRY_KIND_CALL, name, key);
+    noteUndo(id, undo, type, entry -> !entry.hasFanOut());
+    return valueOf(name, open(strand, id, () -> withUndo(undo, List.of(make.get()))), type);
+  }
+
+  private static List<NewEntry.Builder> withUndo(CallUndo<?> undo, List<NewEntry.Builder> parts) {
+    return undo == null ? parts : undo.marked(parts);
+  }
+
+  /** With other inputs than at first, the undo would take back the wrong items, so it must fit. */
+  private void noteUndo(Entries.Id id, CallUndo<?> undo, Type type, Predicate<JournalEntry> fits) {
+    journal.locked(
+        () -> {
+          var settled = undo == null || execution.undoing == null ? null : journal.get(id);
+          if (settled != null && fits.test(settled.entry())) {
+            execution.undoing.note(id, undo.asSteps(journal, handler.jobId(), id, type));
+          }
+        });
+  }
+
   Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
     var label = "a receive";
@@ -172,13 +198,14 @@ final class Operations {
         .map(value -> new ReceivedMessage(json, value));
   }
 
-  <O> List<CallOutcome<O>> callAll(String name, String key, CallAll<O> call)
+  <O> List<CallOutcome<O>> callAll(String name, String key, CallAll<O> call, CallUndo<O> undo)
       throws InterruptedException {
     var label = "the call '" + name + "'";
     var strand = operation(label);
     var id = unique(label, EntryKind.ENTRY_KIND_CALL, name, key);
     int digest = checked(label, call::digest);
-    var entry = open(strand, id, () -> call.parts(digest));
+    noteUndo(id, undo, call.resultType(), one -> call.fits(one, digest));
+    var entry = open(strand, id, () -> withUndo(undo, call.parts(digest)));
     if (entry.hasFailure()) {
       throw errorOf(name, entry, null);
     }

@@ -81,7 +81,7 @@ final class Output {
       throw JobFailure.permanent(
           "expected a name of 1 to " + Bounds.OUTPUT_NAME_LENGTH_MAX + " characters for emit");
     }
-    var text = json.encode(data);
+    var text = JobFailure.unlessBadArgument(() -> json.encode(data));
     var bytes = text.getBytes(StandardCharsets.UTF_8).length;
     if (bytes > Bounds.OUTPUT_BYTES_MAX) {
       throw JobFailure.permanent(

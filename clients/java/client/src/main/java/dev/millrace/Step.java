@@ -31,14 +31,26 @@ public record Step(String id) {
   }
 
   /**
-   * Takes back a finished step. It runs at least once, and must wait for its own work, as an {@link
+   * Takes back a finished step or call. It runs at least once, and must wait for its own work, as an {@link
    * Action} must.
    *
-   * @param <T> the type of the step's result
+   * @param <T> the type of its result
    */
   @FunctionalInterface
   public interface Undo<T> extends Serializable {
     /** Does the work. It has an idempotency key of its own. What it throws fails the attempt. */
     void run(Step step, T result) throws Exception;
+  }
+
+  /**
+   * Takes back one completed job of {@link Job#callAll}. It is otherwise like an {@link Undo}.
+   *
+   * @param <I> the type of the job's input
+   * @param <O> the type of its result
+   */
+  @FunctionalInterface
+  public interface ChildUndo<I, O> extends Serializable {
+    /** Does the work. Each job has an idempotency key of its own. */
+    void run(Step step, I input, O result) throws Exception;
   }
 }

@@ -59,6 +59,8 @@ final class Tries<T> {
     if (task.hasOwnBackoff) {
       var ms = task.backoff.apply(Math.max(1, attempts() - failures)).toMillis();
       options = withBackoff(ms, ms);
+    } else if (DefinitionCheck.suppliesBackoff(task.definition, journal.job.wire)) {
+      options = withBackoff(task.definition.getBackoffFromMs(), task.definition.getBackoffToMs());
     } else if (stored.find()) {
       options = withBackoff(Long.parseLong(stored.group(1)), Long.parseLong(stored.group(2)));
     }

@@ -1,22 +1,32 @@
 package dev.millrace;
 
 import dev.millrace.Execution.End;
+import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.NewEntry;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
- * Undoes the steps of a run, with the code that a replay of its handler supplies. Callers hold the
- * lock of the journal.
+ * Runs the undos of a run that was cancelled or has failed for good. The journal says which steps
+ * and calls have an undo, but not its code, so the handler is first replayed until it has passed
+ * each of them again. Callers hold the lock of the journal.
  */
 final class Undoing {
-  /** In the message of a failed undo. */
+  /** How many of the remaining undos the message of a failed one names. */
   private static final int NAMED_MAX = 10;
+
+  /**
+   * The undo of one step or one child.
+   *
+   * @param success the journal entry that records its success
+   * @param done has the result of the step or child
+   */
+  private record Undo(String name, Entries.Id success, JournalEntry done, Tries<?> tries) {}
 
   /** The handler has got all that it can, and its thread is to run the undos. */
   boolean isDue;
@@ -24,31 +34,36 @@ final class Undoing {
   private final Execution execution;
   private final Journal journal;
 
-  /** The steps that are not undone yet, the last one at the end. */
-  private final List<Journal.Settled> left = new ArrayList<>();
+  /** The entries that need an undo, in the order of the journal. */
+  private final List<Journal.Settled> due;
 
-  private final Map<Entries.Id, Tries<?>> supplied = new HashMap<>();
+  /** For each of them that the replay has reached, its undo by the index of the child. */
+  private final Map<Entries.Id, IntFunction<Tries<?>>> supplied = new HashMap<>();
+
+  /** The undos that have yet to run, the next one at the end. */
+  private final List<Undo> left = new ArrayList<>();
 
   Undoing(Execution execution) {
     this.execution = execution;
     journal = execution.journal;
-    journal.entries().stream()
-        .filter(step -> step.entry().getHasUndo() && journal.get(markOf(step)) == null)
-        .forEach(left::add);
+    due =
+        journal.entries().stream()
+            .filter(one -> one.entry().getHasUndo() && journal.get(successOf(one)) == null)
+            .toList();
   }
 
-  private static Entries.Id markOf(Journal.Settled step) {
-    return EntryNames.undo(step.entry().getName(), step.position());
+  private static Entries.Id successOf(Journal.Settled settled) {
+    return EntryNames.undo(settled.entry().getName(), settled.position());
   }
 
-  /** A step is noted when it is asked for, since the loser of a race never gets its result. */
-  void note(Entries.Id id, Tries<?> step) {
-    supplied.put(id, step);
+  /** An undo is noted when its entry is asked for, since the loser of a race never gets that. */
+  void note(Entries.Id id, IntFunction<Tries<?>> undos) {
+    supplied.put(id, undos);
   }
 
   private List<Entries.Id> missing() {
-    return left.stream()
-        .map(step -> Entries.Id.of(step.entry()))
+    return due.stream()
+        .map(one -> Entries.Id.of(one.entry()))
         .filter(id -> !supplied.containsKey(id))
         .toList();
   }
@@ -59,19 +74,30 @@ final class Undoing {
 
   /** For a handler that gets no further before it is ready. */
   JobFailure refusal() {
+    var first = missing().getFirst();
     return JobFailure.refused(
         "to end the run",
         "The handler does not reach "
-            + missing().get(0).label()
-            + " with its undo. Deploy code that does. If the run has an incident, retry it,"
+            + first.label()
+            + " with its undo"
+            + (first.kind() == EntryKind.ENTRY_KIND_CALL ? " and the same inputs" : "")
+            + ". Deploy code that does. If the run has an incident, retry it,"
             + " or cancel it again to end it without undo");
   }
 
   /** Ends the execution. */
   void run() throws InterruptedException {
     execution.isCaughtUp = true;
+    try {
+      for (var settled : due) {
+        addUndosOf(settled);
+      }
+    } catch (MillraceException | CodecException e) {
+      execution.endWith(End.REFUSED, JobFailure.refused("the outcomes of a fan-out", e));
+    }
+    left.removeIf(undo -> journal.get(undo.success()) != null);
     while (!left.isEmpty() && execution.end == null && !journal.session.demand.isDone()) {
-      undo(left.get(left.size() - 1));
+      undo(left.getLast());
     }
     if (left.isEmpty() && execution.end == null) {
       write(EntryNames.UNDONE.named(Entries.undo(true)));
@@ -79,34 +105,52 @@ final class Undoing {
     execution.endWith(End.GIVEN_BACK, null);
   }
 
-  private void undo(Journal.Settled step) throws InterruptedException {
-    var entry = step.entry();
-    var tries = supplied.get(Entries.Id.of(entry));
-    var type = StepResults.typeOf(journal, entry, tries.call.type());
+  private void addUndosOf(Journal.Settled settled) throws InterruptedException {
+    var entry = settled.entry();
+    var undos = supplied.get(Entries.Id.of(entry));
+    if (!entry.hasFanOut()) {
+      left.add(new Undo(entry.getName(), successOf(settled), entry, undos.apply(0)));
+      return;
+    }
+    var outcomes = journal.readOutcomes(entry.getFanOut());
+    for (var index = 0; index < outcomes.size(); index++) {
+      if (!outcomes.get(index).hasFailure()) {
+        var success = EntryNames.undoOfChild(entry.getName(), settled.position(), index);
+        var child = CallAll.revealed(journal, outcomes.get(index));
+        left.add(new Undo(entry.getName() + "#" + index, success, child, undos.apply(index)));
+      }
+    }
+  }
+
+  private void undo(Undo undo) throws InterruptedException {
+    var entry = undo.done();
+    var tries = undo.tries();
+    var isStep = entry.getKind() == EntryKind.ENTRY_KIND_STEP;
+    var type = isStep ? StepResults.typeOf(journal, entry, tries.call.type()) : tries.call.type();
     var thrown = execution.inStep(execution.strands.root, () -> tries.undo(entry, type));
     if (execution.end != null) {
       return;
     }
     if (thrown != null) {
-      afterFailure(entry, tries.call.options(), thrown);
-    } else if (write(markOf(step).named(Entries.step("")))) {
-      left.remove(left.size() - 1);
+      afterFailure(undo.name(), tries.call.options(), thrown);
+    } else if (write(undo.success().named(Entries.step("")))) {
+      left.removeLast();
     }
   }
 
   /** The journal counts the tries of a step with its own attempts. Any other uses the job's. */
-  private void afterFailure(JournalEntry entry, StepOptions options, Throwable thrown)
+  private void afterFailure(String name, StepOptions options, Throwable thrown)
       throws InterruptedException {
     var count = journal.retriesAtEnd() + 1;
     var isRetried = count < options.tries;
     var step = Entries.failure(journal.json, thrown, !isRetried);
     var isFinal = Entries.endsTries(step.getFailure());
-    var message = describe(entry, thrown);
+    var message = describe(name, thrown);
     if (isFinal || !options.hasOwnTries) {
       execution.endWith(End.REFUSED, JobFailure.ofUndo(message, thrown, isFinal));
       return;
     }
-    var id = EntryNames.failedUndo(entry.getName(), journal.size());
+    var id = EntryNames.failedUndo(name, journal.size());
     write(id.named(NewEntry.newBuilder().setStep(step)));
     if (isRetried) {
       journal.job.postponedMs = options.pauseAfter(count, thrown).toMillis();
@@ -116,16 +160,15 @@ final class Undoing {
     }
   }
 
-  private String describe(JournalEntry entry, Throwable thrown) {
-    var named = new ArrayList<>(left.subList(Math.max(0, left.size() - NAMED_MAX), left.size()));
-    Collections.reverse(named);
+  private String describe(String name, Throwable thrown) {
     var names =
-        named.stream()
-            .map(one -> "'" + one.entry().getName() + "'")
+        left.reversed().stream()
+            .limit(NAMED_MAX)
+            .map(one -> "'" + one.name() + "'")
             .collect(Collectors.joining(", "));
     var more = left.size() > NAMED_MAX ? ", " + (left.size() - NAMED_MAX) + " more" : "";
     return "the undo of '%s' failed: %s. Fix the cause and retry the run. Canceling it now ends it without the undo of %s"
-        .formatted(entry.getName(), JobFailure.textOf(thrown), names + more);
+        .formatted(name, JobFailure.textOf(thrown), names + more);
   }
 
   private boolean write(NewEntry entry) throws InterruptedException {

@@ -93,12 +93,7 @@ record ConformancePlan(List<Action> plan, String planFile) {
     return switch (action.op) {
       case "step" -> step(keyed, action);
       case "wait" -> keyed.waitFor(action.name, "key", action.time(), Map.class).orElse(null);
-      case "call" ->
-          keyed.call(
-              action.name,
-              action.job == null
-                  ? NewJob.of("other", Map.of("n", 1))
-                  : NewJob.of(action.job, action.variables));
+      case "call" -> call(keyed, action);
       case "callAll" -> callAll(keyed, action);
       case "patched" -> follow(job, action.branches.get(isPatched(keyed, action) ? 0 : 1));
       case "catch" -> withFallback(job, action);
@@ -174,6 +169,21 @@ record ConformancePlan(List<Action> plan, String planFile) {
     };
   }
 
+  private static Object call(Job job, Action action) throws InterruptedException {
+    var input = action.job == null ? Map.of("n", 1) : action.variables;
+    return job.call(
+        action.name,
+        NewJob.of(Objects.requireNonNullElse(action.job, "other"), input),
+        null,
+        action.undoUrl == null ? null : (step, result) -> undoChild(action, step, input, result));
+  }
+
+  private static void undoChild(Action action, Step step, Object input, Object result)
+      throws Exception {
+    var value = ((Map<?, ?>) input).get("name") + "=" + ((Map<?, ?>) result).get("done");
+    get(action.undoUrl + hex(step.id()) + "/" + hex(value));
+  }
+
   private static Object callAll(Job job, Action action) throws InterruptedException {
     var child = JobDefinition.of(action.job, Object.class, Object.class);
     return job
@@ -181,7 +191,11 @@ record ConformancePlan(List<Action> plan, String planFile) {
             action.name,
             child,
             action.inputs,
-            Objects.requireNonNullElse(action.concurrency, CallAll.CONCURRENCY))
+            Objects.requireNonNullElse(action.concurrency, CallAll.CONCURRENCY),
+            each -> {},
+            action.undoUrl == null
+                ? null
+                : (step, input, result) -> undoChild(action, step, input, result))
         .stream()
         .map(
             one ->

@@ -26,6 +26,17 @@ class DefinitionCheckTest {
   }
 
   @Test
+  void stepsGetTheBackoffOfTheDefinitionIfTheCallerLeftItUnset() {
+    var quick = JobOptions.newBuilder().setBackoffFromMs(10).setBackoffToMs(20).build();
+    var job = ActivatedJob.newBuilder();
+    assertEquals(
+        List.of(true, false),
+        List.of(
+            DefinitionCheck.suppliesBackoff(quick, job.setRunUnsetOptions(2).build()),
+            DefinitionCheck.suppliesBackoff(quick, job.setRunUnsetOptions(5).build())));
+  }
+
+  @Test
   void findsOnlyDefinedOptionsThatDiffer() {
     var plain = JobDefinition.of("pay-out", Void.class, Void.class);
     var once = plain.withAttempts(1).withFailWhenExhausted(true).options;

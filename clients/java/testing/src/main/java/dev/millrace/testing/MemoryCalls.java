@@ -17,12 +17,16 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * The runs that the entries of a {@link MemoryJournal} have called. Those of a fan-out all start at
  * once.
  */
 final class MemoryCalls {
+  static final JournalEntry STOPPED = MemoryJournal.failed("Canceled", "The fan-out was stopped");
+
   private final MemoryRuns runs;
   private final BiConsumer<JournalEntry, JournalEntry> settle;
 
@@ -32,12 +36,18 @@ final class MemoryCalls {
   private final Map<JournalEntry, List<String>> inputs = new HashMap<>();
   private final List<SortedMap<Integer, JournalEntry>> fanOuts = new ArrayList<>();
 
+  /** For each call with an undo: adds to its end what the undo needs, if a child has completed. */
+  private final Map<JournalEntry, UnaryOperator<JournalEntry>> undoEnds = new HashMap<>();
+
   MemoryCalls(MemoryRuns runs, BiConsumer<JournalEntry, JournalEntry> settle) {
     this.runs = runs;
     this.settle = settle;
   }
 
   void start(JournalEntry id, CallEntry call) {
+    if (call.getHasUndo()) {
+      undoEnds.put(id, end -> end.toBuilder().setHasUndo(!end.hasFailure()).build());
+    }
     called.put(
         id,
         List.of(runs.start(requestOf(call, call.getVariables()), end -> settle.accept(id, end))));
@@ -59,6 +69,9 @@ final class MemoryCalls {
             .setNumber(fanOuts.size())
             .setTotal(call.getTotal())
             .setDigest(call.getDigest());
+    if (call.getCall().getHasUndo()) {
+      undoEnds.put(id, end -> withOutcomes(end, fanOut.build()));
+    }
     Runnable settleIfWhole =
         () -> {
           if (ends.size() == call.getTotal()) {
@@ -78,6 +91,21 @@ final class MemoryCalls {
     }
     called.put(id, started);
     settleIfWhole.run();
+  }
+
+  /** A child that has not ended counts as cancelled. */
+  private JournalEntry withOutcomes(JournalEntry end, FanOut fanOut) {
+    var ends = fanOuts.get(fanOut.getNumber() - 1);
+    if (ends.values().stream().allMatch(JournalEntry::hasFailure)) {
+      return end;
+    }
+    IntStream.range(0, fanOut.getTotal()).forEach(place -> ends.putIfAbsent(place, STOPPED));
+    return end.toBuilder().setFanOut(fanOut).setHasUndo(true).build();
+  }
+
+  /** The end of an entry, with what its undo needs. */
+  JournalEntry withUndo(JournalEntry id, JournalEntry end) {
+    return undoEnds.getOrDefault(id, UnaryOperator.identity()).apply(end);
   }
 
   ReadOutcomesResponse outcomes(ReadOutcomesRequest request) {

@@ -113,7 +113,10 @@ final class MemoryJournal {
     ids.add(id);
     open.put(id, new Open(entry, dueMsOf(entry)));
     var step = entry.getStep();
-    hasUndos |= entry.hasUndo();
+    hasUndos |=
+        entry.hasUndo()
+            || entry.getCall().getHasUndo()
+            || entry.getCallAll().getCall().getHasUndo();
     hasProgress |= !entry.hasSleep() && !step.hasFailure() && !entry.getName().startsWith(INTERNAL);
     if (id.getKind() == EntryKind.ENTRY_KIND_STEP) {
       var end = JournalEntry.newBuilder().setValue(step.getValue()).setHasUndo(step.getHasUndo());
@@ -209,7 +212,7 @@ final class MemoryJournal {
     if (opened == null) {
       return;
     }
-    state.addSettled(id.toBuilder().mergeFrom(end));
+    state.addSettled(id.toBuilder().mergeFrom(calls.withUndo(id, end)));
     withdrawLosers(opened.entry());
     onSettled.run();
   }
@@ -235,6 +238,12 @@ final class MemoryJournal {
   /** Returns false if the handler has announced no undo. */
   boolean beginUndo() {
     if (hasUndos) {
+      for (var id : open.keySet()) {
+        var end = calls.withUndo(id, MemoryCalls.STOPPED);
+        if (end.getHasUndo()) {
+          state.addSettled(id.toBuilder().mergeFrom(end));
+        }
+      }
       withdraw();
       state
           .setUndoing(true)

@@ -45,6 +45,7 @@ class MemoryBrokerTest {
     worker
         .handle("order", this::order)
         .handle("hold", this::hold)
+        .handle("fan-out", this::fanOut)
         .handle(
             TWICE,
             (job, box) -> {
@@ -91,6 +92,18 @@ class MemoryBrokerTest {
     throw job.retries() > 1 ? new IllegalStateException(text) : JobFailure.permanent(text);
   }
 
+  /** The child with the negative input gets an incident, so the fan-out does not end. */
+  private Object fanOut(Job job) throws InterruptedException {
+    job.call("one", TWICE.job(new Box<>(5L)), null, (step, pair) -> seen.add(pair.size()));
+    return job.callAll(
+        "many",
+        TWICE,
+        List.of(new Box<>(1L), new Box<>(-1L), new Box<>(3L)),
+        3,
+        each -> each.failWhenExhausted(false),
+        (step, input, pair) -> seen.add(input.content() + pair.getFirst().content()));
+  }
+
   private void tell(MillraceClient client, Consumer<Duration> advance) {
     var run = client.enqueue(NewJob.of("order", new Box<>(false)).id("A"));
     advance.accept(DAY.multipliedBy(3));
@@ -112,6 +125,13 @@ class MemoryBrokerTest {
     advance.accept(Duration.ZERO);
     assertEquals(List.of("hold", "release"), seen);
     assertThrows(NoResult.class, () -> client.result(held, WAIT));
+
+    seen.clear();
+    var fanOut = client.enqueue(NewJob.of("fan-out", null));
+    advance.accept(DAY);
+    assertTrue(client.runs().cancel(RunAddress.of(fanOut.key())));
+    advance.accept(Duration.ZERO);
+    assertEquals(List.of(6L, 2L, 2), seen);
   }
 
   @Test

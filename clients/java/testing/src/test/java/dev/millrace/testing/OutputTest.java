@@ -109,6 +109,7 @@ class OutputTest {
           job.sleep("pause", OneRun.DAY);
           var large = Map.of("text", "x".repeat(70_000));
           assertThrows(JobFailure.class, () -> job.emit("large", large));
+          assertThrows(JobFailure.class, () -> job.emit("sum", Map.of("n", Double.NaN)));
           job.emit("end", null);
           return null;
         });
