@@ -158,7 +158,10 @@ var stories = map[string]story{
 	},
 	"cancel-fan-out": {
 		func(ctx context.Context, s *stage, _ *worker.Job, _ number) (any, error) {
-			undo := worker.UndoChild(func(_ context.Context, _ string, input number, result int) error { s.note([]int{input.N, result}); return nil })
+			undo := worker.UndoChild(func(_ context.Context, _ string, input number, result int) error {
+				s.note([]int{input.N, result})
+				return nil
+			})
 			if _, err := worker.CallWith(ctx, "one", double, number{5}, worker.CallOptions{Undo: undo}); err != nil {
 				return nil, err
 			}

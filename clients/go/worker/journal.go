@@ -46,7 +46,8 @@ func (k entryKey) String() string {
 	return fmt.Sprintf("the %s %q", strings.ToLower(strings.TrimPrefix(k.kind.String(), "ENTRY_KIND_")), k.name)
 }
 
-// A journal has the settled entries of a job in hand, for all its runs.
+// A journal is the worker's copy of the broker's record of a job's steps, sleeps, waits and calls. An entry is open until its result is
+// known, and then settled. All executions of the handler within one delivery of the job share the copy.
 type journal struct {
 	held *heldJob
 	// writing is locked during a write, and before mu.
@@ -98,7 +99,8 @@ func (j *journal) stateAt(delivery *gatewaypb.ActivatedJob) (*millracepb.Journal
 	return j.state, nil
 }
 
-// hasEntries needs the field edition for an old journal that has only open sleeps and waits.
+// hasEntries reports whether the journal has begun. If an old one has only open sleeps and waits, which the broker does not list, the field
+// with its format is the only sign.
 func hasEntries(state *millracepb.JournalState) bool {
 	return state.Edition != nil || len(state.Settled)+len(state.Open.GetEntries()) > 0
 }
@@ -155,7 +157,7 @@ func (j *journal) add(entries []*millracepb.JournalEntry) error {
 			return err
 		}
 		j.positions[key] = len(j.settled)
-		// Two workers can write one step under two aliases. The first counts.
+		// A codec gives a sealed name a random alias, so two workers can write one step under two aliases. The first counts.
 		key.name = entry.Name
 		j.held.unrecorded.Delete(key)
 		if _, isKnown := j.positions[key]; !isKnown {
@@ -185,7 +187,7 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 			entry.Edition = &j.format
 		}
 	}
-	// A replay does not emit what precedes an entry.
+	// A replay does not emit the output that precedes an entry again, so that output must be stored first.
 	h.output.Load().flush()
 	if request.Park || request.HandBack != nil || h.hasStepCheckpoint.Load() {
 		h.reporter.Load().flush()

@@ -1,4 +1,5 @@
-// Where the names and messages of journal entries pass the codec.
+// Encodes and decodes the names and error messages of journal entries with the job's codec. A name with a sealed value gets an alias, and
+// the true name is sealed in the value of a step.
 
 package worker
 
@@ -12,7 +13,8 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-// holderOccurrence is that of a step which only holds a name. No handler reaches it, because a journal has fewer entries.
+// holderOccurrence marks an extra step that holds the sealed name of a sleep, wait or call, which has no value of its own for that. No
+// handler counts so far, because a journal has fewer entries.
 const holderOccurrence = 1_000_000
 
 // hidden returns copies of new entries as the broker gets them.

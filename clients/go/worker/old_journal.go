@@ -1,5 +1,5 @@
-// Reads and continues journals of format 0: see "Old journals" in docs/reference/steps.md. Their handlers repeat names, try a step
-// once, and leave no entry for a race. All of it runs with the journal locked.
+// Continues journals of format 0, which SDKs of earlier releases have begun: see "Old journals" in docs/reference/steps.md. Their handlers
+// may repeat names, try a step once, and leave no entry for a race. All of it runs with the journal locked.
 
 package worker
 
@@ -29,12 +29,13 @@ const (
 // An oldJournal has what an execution needs for a journal of format 0.
 type oldJournal struct {
 	*execution
-	// The last failure of a step is written only if its handler goes on; otherwise the next attempt of the job repeats the step.
-	// failing are not handed over, caught are not sent, and confirming are in the latest write.
+	// The last failure of a step is written only if its handler goes on; otherwise the next attempt of the job repeats the step. Such a
+	// failure passes through these lists: the handler has not yet got those in failing, those in caught are not yet sent, and those in
+	// confirming are in the latest write.
 	failing, caught, confirming []*request
 	// thrown are the last tries whose failures the handler has got.
 	thrown []*request
-	// place is behind the entry that the handler got last. A loop in another order leads it back.
+	// place is the position after the entry that the handler got last. A loop in another order can move it back.
 	place int
 	// hasOldWay: a patch has answered false, so a new run takes another path.
 	hasOldWay bool
@@ -59,8 +60,8 @@ func (o *oldJournal) unreadFrom(position int) (keys []entryKey) {
 	return keys
 }
 
-// departures returns the entries with which an earlier execution went on where this one begins something new.
-func (o *oldJournal) departures() []entryKey {
+// mismatches returns the entries with which an earlier execution went on where this one begins something new.
+func (o *oldJournal) mismatches() []entryKey {
 	if len(o.fresh) == 0 && o.task.isDry {
 		return o.unreadFrom(o.given)
 	}
@@ -122,7 +123,7 @@ func (o *oldJournal) locate(q *request, isFirstTry bool) error {
 	}
 	for {
 		position := j.position(q.key)
-		markAt, rerun := j.position(rerunMarkOf(position)), sequelOf(name, " (rerun)", position)
+		markAt, rerun := j.position(rerunMarkOf(position)), followUpOf(name, " (rerun)", position)
 		// In an undo, only the failure leads to the steps behind it.
 		if markAt < 0 || j.settled[position].Failure == nil || (o.isUndoing && j.position(rerun) < 0) {
 			return nil
@@ -172,7 +173,7 @@ func (o *oldJournal) expiryOf(wait entryKey) (expiry entryKey, hasExpired bool) 
 	return expiry, wait.kind == waitKind && o.journal.position(expiry) >= 0
 }
 
-// withhold takes the last failure of a step in place of the next write.
+// withhold keeps the last failure of a step out of the next write, until it is known whether the handler goes on.
 func (o *oldJournal) withhold(q *request, entry *millracepb.NewEntry) {
 	o.journal.held.unrecorded.Delete(q.key)
 	q.entries, o.failing = []*millracepb.NewEntry{entry}, append(o.failing, q)
@@ -261,7 +262,7 @@ func (o *oldJournal) endByFailure(err error) (hasEnded bool) {
 	default:
 		mark, key := sleepFor(0), rerunMarkOf(position)
 		mark.Name, mark.Occurrence = key.name, key.occurrence
-		o.unsent, o.failed = append(o.unsent, mark), []entryKey{sequelOf(q.step.name, " (rerun)", position)}
+		o.unsent, o.failed = append(o.unsent, mark), []entryKey{followUpOf(q.step.name, " (rerun)", position)}
 		if isWrapped {
 			// What the handler did after the failure may have taken earlier steps back, so a person decides.
 			err = checkFailure("%w. %s", err, storedFailureProblem)

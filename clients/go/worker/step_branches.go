@@ -1,5 +1,6 @@
-// The branches of a handler. They take turns, so each replay runs their code in the same order.
-// But for fork, runBranch and markSingle, all of it runs with the journal locked.
+// The branches of a handler: its own goroutine, and one for each function of All and Race. Only one runs outside of steps at a time: it
+// "has the turn". So each replay runs their code in the same order. Except for fork, runBranch and markSingle, all functions here expect
+// the journal to be locked.
 
 package worker
 
@@ -30,11 +31,11 @@ type branch struct {
 	races  []string
 	turn   chan struct{}
 	cancel context.CancelFunc
-	// While it waits for the turn, it has a request or inner branches, or stands still.
+	// isBlocked: it waits for the turn. It then has a request or inner branches, unless the worker has refused it.
 	isBlocked bool
 	request   *request
 	inner     []*branch
-	// isStopped: it gets no result, and begins nothing.
+	// isStopped: it gets no result, and begins nothing. isRacer: it is an operand of Race. isSingle: it is marked with Single.
 	isStopped                       bool
 	isRacer, isSingle, hasOperation bool
 }
@@ -61,7 +62,7 @@ type fork struct {
 
 type turns struct {
 	root branch
-	// current has the turn, and is nil while the handler is idle. due get it next.
+	// current has the turn, and is nil while the handler is idle. The branches in due get it next, in that order.
 	current *branch
 	due     []*branch
 }
@@ -81,7 +82,7 @@ func (o operation) stamp(entry *millracepb.NewEntry) *millracepb.NewEntry {
 
 // caller returns the branch of the calling goroutine. It is nil in a step, and in a goroutine that the handler has started.
 func (t *turns) caller() *branch {
-	if !isOnLane() {
+	if !isBranchGoroutine() {
 		return nil
 	}
 	return t.current
@@ -149,7 +150,7 @@ func (r *execution) fork(ctx context.Context, isRace bool, functions []func(cont
 	}
 	f, races := &fork{operation: operation{branch: outer, beganAfter: r.given}, left: len(functions), first: -1}, outer.races
 	if isRace && r.old == nil {
-		// Unlike a count of all races, its place stays when the code before it changes.
+		// A race is named by its position in the journal. Unlike a count of all races, that stays the same when earlier code changes.
 		place := r.take(stepKind, fmt.Sprint("millrace:race:", r.given))
 		f.race = fmt.Sprintf("%s.%d", place.name, place.occurrence)
 		races = append(slices.Clip(races), f.race)
@@ -171,7 +172,7 @@ func (r *execution) fork(ctx context.Context, isRace bool, functions []func(cont
 }
 
 func (r *execution) runBranch(ctx context.Context, f *fork, b *branch, index int, function func(context.Context) error) {
-	defer markLane()()
+	defer markBranchGoroutine()()
 	<-b.turn
 	err := errors.New("a branch called runtime.Goexit")
 	defer func() {

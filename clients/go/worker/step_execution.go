@@ -1,4 +1,4 @@
-// One call of a handler with steps.
+// Connects a call of a handler with its step machine, the execution, which is made at the first operation.
 
 package worker
 
@@ -43,7 +43,7 @@ func (a *attempt) run() *execution {
 
 // runHandler calls the handler, and ends its steps.
 func (a *attempt) runHandler(handler Handler, job *Job) (result any, err error) {
-	defer markLane()()
+	defer markBranchGoroutine()()
 	hasReturned := false
 	defer func() {
 		// A journal may have steps to undo, although the handler has made none.
@@ -95,14 +95,15 @@ func (e *execution) warn(code, message string) {
 	}
 }
 
-// markLane marks the calling goroutine. SetPanicOnFault is the only public value of Go that belongs to one goroutine and is not
-// inherited. Its own effect suits a handler: a memory fault is a panic, which costs one job and not the process.
-func markLane() (unmark func()) {
+// markBranchGoroutine marks the calling goroutine as one that may make operations, unlike those that a handler starts itself. Go has no
+// goroutine-local storage, but the flag of SetPanicOnFault belongs to one goroutine and is not inherited. Its own effect suits a handler: a
+// memory fault is a panic, which costs one job and not the process.
+func markBranchGoroutine() (unmark func()) {
 	before := debug.SetPanicOnFault(true)
 	return func() { debug.SetPanicOnFault(before) }
 }
 
-func isOnLane() bool {
+func isBranchGoroutine() bool {
 	isMarked := debug.SetPanicOnFault(false)
 	debug.SetPanicOnFault(isMarked)
 	return isMarked

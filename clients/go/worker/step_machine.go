@@ -1,6 +1,9 @@
-// Drives one execution over its journal: see "Rules" in docs/reference/steps.md. It acts only while no branch of the handler has the
-// turn, one action at a time, so it needs no timer to know that the handler is idle.
-// All of it runs with the journal locked.
+// Drives one execution (one call) of a handler over the journal of its job. The handler's steps, sleeps, waits and calls arrive here as
+// requests. A request whose entry has settled gets that entry, in the order of the journal, so that each replay goes the same way. The
+// others are written to the broker or, if they are steps, run.
+//
+// Only one goroutine of the handler runs at a time: it "has the turn". The machine acts only while none has, one action at a time, and with
+// the journal locked. The rules are in docs/reference/steps.md, "Rules".
 
 package worker
 
@@ -22,7 +25,7 @@ import (
 type request struct {
 	operation
 	key entryKey
-	// entries are what the broker gets unless it is the try of a step, which has code.
+	// entries are sent for a sleep, wait or call. The try of a step has step and ctx instead.
 	entries []*millracepb.NewEntry
 	step    *stepCall
 	ctx     context.Context
@@ -37,8 +40,8 @@ type request struct {
 	result   *millracepb.JournalEntry
 }
 
-// A windUp is the outcome of an execution, once its running steps and writes have ended.
-type windUp struct {
+// A conclusion is the outcome of an execution, which counts once its running steps and writes have ended.
+type conclusion struct {
 	err error
 	// restart is written last.
 	restart *request
@@ -56,7 +59,7 @@ type execution struct {
 	undos   undos
 	// old is nil unless the journal has format 0.
 	old *oldJournal
-	// isLive: the handler does not repeat what an earlier execution has done. It needs no lock.
+	// isLive: the handler has got past the entries that earlier executions have recorded. It needs no lock.
 	isLive atomic.Bool
 	turns
 	// unread are the settled and open entries that the handler has not asked for.
@@ -64,26 +67,30 @@ type execution struct {
 	// waiting are the requests whose entries have not settled. fresh are those that the journal lacks, and that have not begun.
 	waiting map[entryKey]*request
 	fresh   []*request
-	// marked are the steps whose start mark was sent, and running those whose code runs.
+	// marked are steps with an undo. They start once the broker has confirmed their start mark, which tells it that they may have had an
+	// effect. running are the steps whose code runs.
 	marked  []*request
 	running map[*request]bool
 	// ready are the requests whose entries have settled, in that order.
 	ready []*request
-	// unsent waits for the next write, as does failed: the failure that ends the run. A manual retry depends on what began after it.
+	// unsent and failed wait for the next write. failed is the entry whose failure the handler has returned: a manual retry repeats that
+	// step if nothing began after it.
 	unsent []*millracepb.NewEntry
 	failed []entryKey
-	// Of the settled entries, replayed were there at first, seen were compared with the requests, and given lie behind the handler.
+	// Counts of settled entries: replayed were there when the execution began, seen have been matched against the requests, and the handler
+	// has received those up to given.
 	replayed, seen, given int
 	patches               map[string]bool
 	// abandoned are the messages that an open wait may take although nobody waits for it.
 	abandoned map[string]bool
-	// isBusy: a write is under way, or the undos. needsReplay: the next step must begin in a new execution.
-	// seesCheckpoint: the variables of the handler may have the checkpoint of a step.
+	// isOpen: the journal has been read. isBusy: a write is under way, or the undos. needsReplay: the next step must begin in a new
+	// execution. seesCheckpoint: the handler's variables may hold a checkpoint of a step, which the next step must not see.
 	isOpen, isUndoing, isBusy, needsReplay, seesCheckpoint bool
 	askAt                                                  time.Time
 	timer                                                  *time.Timer
-	// ending is nil until nothing more may begin or be handed over. stop is nil until that is over, and then what the handler gets.
-	ending *windUp
+	// ending is set when the execution begins to wind down: nothing more starts, and the handler gets no further result. stop is set when
+	// that is over, and is the error that the handler's operations then return.
+	ending *conclusion
 	stop   error
 }
 
@@ -137,7 +144,7 @@ func (r *execution) takeSettled() {
 
 func (r *execution) end(err error) {
 	if r.ending == nil {
-		r.ending = &windUp{err: err}
+		r.ending = &conclusion{err: err}
 	}
 }
 
@@ -211,20 +218,20 @@ func (r *execution) act() bool {
 	return true
 }
 
-// goOn acts when the handler has all results that it has asked for.
+// goOn takes the next action when no settled entry is left to give to the handler.
 func (r *execution) goOn() bool {
 	// One of them may have lost a race, or another worker may have written it meanwhile.
 	r.fresh = slices.DeleteFunc(r.fresh, func(q *request) bool { return r.waiting[q.key] != q })
 	if r.old != nil && r.old.act() {
 		return true
 	}
-	switch departures := r.departures(); {
+	switch mismatches := r.mismatches(); {
 	case r.isUndoing && len(r.undos.missing) == 0:
 		r.undo()
 	case r.isUndoing:
 		r.end(unfit(r.missingUndo()))
-	case len(departures) > 0:
-		r.end(r.unaccounted(departures, nil))
+	case len(mismatches) > 0:
+		r.end(r.mismatchError(mismatches, nil))
 	case r.task.isDry:
 		r.end(errChecked)
 	default:
@@ -233,20 +240,20 @@ func (r *execution) goOn() bool {
 	return true
 }
 
-// owed returns the entries that the handler has yet to ask for.
-func (r *execution) owed() []entryKey {
+// unasked returns the entries that the handler has yet to ask for.
+func (r *execution) unasked() []entryKey {
 	if r.old != nil {
 		return r.old.unreadFrom(r.given)
 	}
 	return slices.Collect(maps.Keys(r.unread))
 }
 
-// departures returns the entries that keep anything new from beginning.
-func (r *execution) departures() []entryKey {
+// mismatches returns the entries which show that the code differs from that which wrote the journal. Nothing new begins while there is one.
+func (r *execution) mismatches() []entryKey {
 	if r.old != nil {
-		return r.old.departures()
+		return r.old.mismatches()
 	}
-	return r.owed()
+	return r.unasked()
 }
 
 func (r *execution) handOver() {
@@ -258,7 +265,7 @@ func (r *execution) handOver() {
 			return
 		}
 	}
-	// What follows the last entry may never have run, and need not be in a step.
+	// CheckReplay stops here. The code behind the last entry may never have run, and may have effects outside of steps.
 	if isLast && r.task.isDry && len(r.journal.open) == 0 && (len(r.unread) == 0 || r.old != nil) {
 		r.end(errChecked)
 		return
@@ -278,17 +285,18 @@ func (r *execution) handOver() {
 	}
 }
 
-// begin opens what is new, and then starts the steps: they may cause a message, or depend on a patch.
+// begin writes new sleeps, waits, calls and patches, and only then starts new steps: a step may cause the message of a wait, or depend on
+// the answer of a patch.
 func (r *execution) begin() bool {
 	j, s, fresh := r.journal, r.journal.held.session, r.fresh
 	steps := slices.DeleteFunc(slices.Clone(fresh), func(q *request) bool { return q.step == nil })
 	r.fresh = nil
 	if index := slices.IndexFunc(fresh, func(q *request) bool { return q.key.name == restartName && q.key.kind == callKind }); index >= 0 {
 		r.dropSteps(&r.root)
-		r.ending = &windUp{err: errReplay, restart: fresh[index]}
+		r.ending = &conclusion{err: errReplay, restart: fresh[index]}
 		return true
 	}
-	// Another worker can go on from here, so no step is cut off at the deadline of a drain.
+	// A draining worker gives the job back between steps, so that the deadline of its drain cuts none off.
 	if len(steps) > 0 && (r.needsReplay || s.demand.Err() != nil || (s.replaysEachStep && len(r.running) == 0 && r.given > r.replayed)) {
 		r.end(errReplay)
 		return true
@@ -302,7 +310,7 @@ func (r *execution) begin() bool {
 		r.writeOrWait()
 		return false
 	}
-	// Results need not hold up other steps.
+	// The results of earlier steps can be written later, so they do not delay these steps.
 	isOpening := func(entry *millracepb.NewEntry) bool {
 		return entry.GetStep() == nil || strings.HasPrefix(entry.Name, patchPrefix)
 	}
@@ -345,14 +353,14 @@ func (r *execution) writeOrWait() {
 		r.write(parks)
 		return
 	}
-	// Only the answer to a write tells of entries that have settled, and of a cancellation that waits for an undo.
-	awaitsNews := r.journal.position(undoKey) >= 0
+	// The worker learns of settled entries, and of a cancellation that waits for undos, only from the answer to a write. So it polls.
+	mustPoll := r.journal.position(undoKey) >= 0
 	for _, q := range r.waiting {
-		awaitsNews = awaitsNews || q.step == nil
+		mustPoll = mustPoll || q.step == nil
 	}
-	if wait := time.Until(r.askAt); awaitsNews && wait <= 0 {
+	if wait := time.Until(r.askAt); mustPoll && wait <= 0 {
 		r.write(false)
-	} else if awaitsNews {
+	} else if mustPoll {
 		r.timer = time.AfterFunc(wait, r.lockAndAdvance)
 	}
 }
@@ -369,16 +377,16 @@ func (r *execution) windDown() bool {
 	case end.restart != nil:
 		r.unsent, end.restart = append(r.unsent, end.restart.stamp(end.restart.entries[0])), nil
 	case errors.As(end.err, new(unfitError)):
-		r.meanwhile(func() { r.conclude(r.journal.handBack(r.ctx, end.err)) })
+		r.inBackground(func() { r.conclude(r.journal.handBack(r.ctx, end.err)) })
 	default:
 		r.conclude(end.err)
 	}
 	return true
 }
 
-// conclude lets the handler return.
+// conclude ends the execution, and wakes the handler's branches with an error so that they return.
 func (r *execution) conclude(outcome error) {
-	r.ending = &windUp{err: outcome}
+	r.ending = &conclusion{err: outcome}
 	switch {
 	case outcome == nil:
 		r.stop = errReturned
@@ -390,8 +398,8 @@ func (r *execution) conclude(outcome error) {
 	r.stopBranch(&r.root, true)
 }
 
-// meanwhile does work that unlocks the journal. No other action is taken until it has ended.
-func (r *execution) meanwhile(work func()) {
+// inBackground does work in a goroutine. The work may unlock the journal, and no other action is taken until it has ended.
+func (r *execution) inBackground(work func()) {
 	r.isBusy = true
 	go func() {
 		r.journal.mu.Lock()
@@ -412,13 +420,13 @@ func (r *execution) write(parks bool) {
 		request.StayMs = r.beginStay()
 	}
 	r.unsent, r.failed = nil, nil
-	r.meanwhile(func() {
+	r.inBackground(func() {
 		switch err := r.exchange(request); {
 		case err == ErrParked:
 			r.conclude(err)
 		case err != nil && r.ctx.Err() == nil:
 			// What the handler has returned may depend on a result that is not written.
-			r.marked, r.ending = nil, &windUp{err: err}
+			r.marked, r.ending = nil, &conclusion{err: err}
 		}
 	})
 }
@@ -454,9 +462,9 @@ func (r *execution) exchange(request *millracepb.WriteJournalRequest) (err error
 	return nil
 }
 
-// undo runs while the handler stands still, or after it has returned.
+// undo runs the undos, while the handler is blocked or after it has returned.
 func (r *execution) undo() {
-	r.meanwhile(func() {
+	r.inBackground(func() {
 		err := errors.New("an undo called runtime.Goexit")
 		defer func() { r.end(err) }()
 		r.unlocked(func() {

@@ -11,11 +11,12 @@ import (
 )
 
 const (
-	// nameMax is the longest name of a use, in characters.
+	// nameMax is the longest name of an entry, in characters.
 	nameMax     = 256
 	patchPrefix = "millrace:patch:"
 	restartName = "millrace:restart"
-	// The values of the marker of a patch. A worker need only know the first. The last is a false answer that no entry would show.
+	// The values of the entry of a patch. A handler must ask for the first, but not for the others. The last is a false answer, which is
+	// recorded only after an interruption.
 	patchMarker      = "true"
 	deprecatedMarker = `"deprecated"`
 	oldWayMarker     = "false"
@@ -41,8 +42,8 @@ func Key[K ~string | ~int | ~int32 | ~int64 | ~uint | ~uint32 | ~uint64](name st
 	return fmt.Sprintf("%s[%d]", name, any(key))
 }
 
-// sequelOf names the undo or the rerun of the step at this position. All languages cut its name by UTF-16 units.
-func sequelOf(name, suffix string, position int) entryKey {
+// followUpOf names the undo or the rerun of the step at this position. All languages cut its name by UTF-16 units.
+func followUpOf(name, suffix string, position int) entryKey {
 	units := len(suffix)
 	for at, letter := range name {
 		if units += utf16.RuneLen(letter); units > nameMax {

@@ -11,7 +11,7 @@ func TestNamesAndDigestsAreThoseOfAllLanguages(t *testing.T) {
 	if got := Key("pay", time.March) + Key("pay", "a"); got != "pay[3]pay[a]" {
 		t.Errorf("got the keys %s", got)
 	}
-	if got := sequelOf(strings.Repeat("😀", 128), " (undo)", 4); got != (entryKey{stepKind, strings.Repeat("😀", 124) + " (undo)", 5}) {
+	if got := followUpOf(strings.Repeat("😀", 128), " (undo)", 4); got != (entryKey{stepKind, strings.Repeat("😀", 124) + " (undo)", 5}) {
 		t.Errorf("got %s", got)
 	}
 	want := crc32.ChecksumIEEE([]byte("{\"a\":\"<\u2028\\\\u2028\",\"b\":1}\n{}\n"))

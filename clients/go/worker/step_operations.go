@@ -1,4 +1,5 @@
-// The operations of a handler, and what becomes of its outcome.
+// Implements the steps, sleeps, waits, calls and patches of one execution of a handler: it names their journal entries, waits for those,
+// and tries steps again. It also decides what becomes of the handler's outcome.
 
 package worker
 
@@ -33,7 +34,7 @@ func isPatch(key entryKey) bool {
 	return key.kind == stepKind && strings.HasPrefix(key.name, patchPrefix)
 }
 
-// unfit refuses what a worker with other code or another codec may be able to do.
+// unfit marks a problem that a worker with other code or another codec may not have. The run is then handed back to the broker.
 func unfit(problem error) error {
 	if problem == errReplay || variables.MayPass(problem) {
 		return problem
@@ -41,7 +42,7 @@ func unfit(problem error) error {
 	return Permanent(unfitError{problem})
 }
 
-// enter precedes each call of the handler. It returns the calling branch, or why that must not go on. The journal is locked.
+// enter precedes each operation. It returns the calling branch, or why that must not go on. The journal is locked.
 func (r *execution) enter(ctx context.Context, name string) (*branch, error) {
 	r.readJournal()
 	b := r.caller()
@@ -86,7 +87,7 @@ func (r *execution) refuseUnlessOld(problem error) error {
 	return nil
 }
 
-// take counts a use of this kind and name.
+// take returns the key of the next entry of this kind and name, and counts it.
 func (r *execution) take(kind millracepb.EntryKind, name string) entryKey {
 	key := r.next(kind, name)
 	r.counts[entryKey{kind: kind, name: name}]++
@@ -133,7 +134,8 @@ func (r *execution) step(ctx context.Context, step *stepCall, target any) error 
 	return err
 }
 
-// tryAll returns the last try. The journal says whether another one follows, so that other attempts do not change the past.
+// tryAll tries a step until it succeeds or fails for good, and returns the last entry. For a recorded try the journal says whether another
+// follows, so a change of the attempts in the code does not change a replay.
 func (r *execution) tryAll(ctx context.Context, step *stepCall) (*millracepb.JournalEntry, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
@@ -219,7 +221,8 @@ func (r *execution) runTry(ctx context.Context, q *request) {
 			r.end(refusal(fmt.Errorf("the result of %s cannot be stored: %w", q.key, problem)))
 		default:
 			entry.DurationMs, q.thrown = time.Since(beganAt).Milliseconds(), thrown
-			// Only a delivery changes the variables: the next try needs the checkpoint, and the next step must not see it.
+			// The variables are read only when the job is delivered. The next try must see this step's checkpoint, and the next step must
+			// not, so both need a new execution.
 			r.needsReplay = r.needsReplay || r.seesCheckpoint || (r.journal.held.hasStepCheckpoint.Load() && entry.Failure != nil)
 			if written := q.stamp(stepEntry(q.key, entry)); r.old != nil && entry.Failure != nil && entry.Value != retriedMark {
 				r.old.withhold(q, written)
@@ -301,7 +304,7 @@ func (q *request) messages() (messages []string) {
 	return messages
 }
 
-// outcomesOf keeps the turn, so nothing else is handed over meanwhile.
+// outcomesOf reads the outcomes of a fan-out's children. The branch keeps the turn, so no other gets a result meanwhile.
 func (r *execution) outcomesOf(result *millracepb.JournalEntry) ([]*millracepb.JournalEntry, error) {
 	if result.Failure != nil {
 		return nil, r.decode(keyOf(result), result, nil)
@@ -313,7 +316,7 @@ func (r *execution) outcomesOf(result *millracepb.JournalEntry) ([]*millracepb.J
 	return outcomes, nil
 }
 
-// patched writes a new marker before the next step.
+// patched returns whether the run takes the new code. A new answer is written to the journal before the next step starts.
 func (r *execution) patched(ctx context.Context, name, marker string) (bool, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
@@ -338,7 +341,7 @@ func (r *execution) patched(ctx context.Context, name, marker string) (bool, err
 	case len(r.unread) > 0 || r.isUndoing:
 		marker = oldWayMarker
 	default:
-		// A step of the old code may have run without an entry.
+		// After an interruption, a step of the old code may have run without leaving an entry, so the run stays with the old code.
 		if !isDeprecated && r.given <= r.replayed && brokerHeader(r.journal.held.wire, interruptedHeader) != "" {
 			marker = oldWayMarker
 		}
@@ -356,7 +359,8 @@ func (r *execution) refuse(problem error) error {
 	return r.refuseLocked(problem)
 }
 
-// refuseLocked lets a branch stand still until the execution is over. While entries are unread, the fault may be this worker's alone.
+// refuseLocked ends the execution for a mistake of the handler, and blocks the branch until that is done. If the handler has not yet asked
+// for all entries, another version of the code may do better, so the run is handed back.
 func (r *execution) refuseLocked(problem error) error {
 	b := r.caller()
 	switch {
@@ -364,9 +368,9 @@ func (r *execution) refuseLocked(problem error) error {
 		if r.stop == errReturned {
 			r.journal.held.warnOfDroppedStep()
 		}
-	case r.isUndoing && len(r.undos.missing) == 0 && !(r.isBusy && isOnLane()):
+	case r.isUndoing && len(r.undos.missing) == 0 && !(r.isBusy && isBranchGoroutine()):
 		// Once all undos are known, only their own code can end the run.
-	case len(r.owed()) > 0 && !r.isBusy:
+	case len(r.unasked()) > 0 && !r.isBusy:
 		r.end(unfit(problem))
 	default:
 		r.end(refusal(problem))
@@ -383,8 +387,8 @@ func (r *execution) refuseLocked(problem error) error {
 	return r.problemOf(b)
 }
 
-// unaccounted says which of these entries the handler does not ask for. thrown is its error, if it has one.
-func (r *execution) unaccounted(keys []entryKey, thrown error) error {
+// mismatchError names one of these entries, which the handler has not asked for. thrown is the handler's error, if it has one.
+func (r *execution) mismatchError(keys []entryKey, thrown error) error {
 	slices.SortFunc(keys, func(a, b entryKey) int {
 		// Open entries come last.
 		return cmp.Or(cmp.Compare(uint(r.journal.position(a)), uint(r.journal.position(b))), cmp.Compare(a.name, b.name))
@@ -427,14 +431,14 @@ func (r *execution) finish(hasResult bool, err error) error {
 
 func (r *execution) handlerEnded(hasResult bool, err error) {
 	failed, hasFailed := errors.AsType[*StepError](err)
-	owed := r.owed()
-	// Such an error may pass, so it uses an attempt.
-	mayPass := !hasResult && !isStepFailure(err) && typeOf(err) != permanentType && !slices.ContainsFunc(owed, isPatch)
+	unasked := r.unasked()
+	// An ordinary error may be transient, so it only uses an attempt, even if entries are unread.
+	mayBeTransient := !hasResult && !isStepFailure(err) && typeOf(err) != permanentType && !slices.ContainsFunc(unasked, isPatch)
 	switch {
 	case r.ending != nil, r.isUndoing:
 	case r.old != nil && r.old.endByFailure(err):
-	case len(owed) > 0 && !mayPass:
-		r.end(r.unaccounted(owed, err))
+	case len(unasked) > 0 && !mayBeTransient:
+		r.end(r.mismatchError(unasked, err))
 	case hasResult:
 		r.dropSteps(&r.root)
 		r.end(nil)
@@ -471,7 +475,7 @@ func (r *execution) admitCheckpoint() (bool, error) {
 	return true, nil
 }
 
-// dryProblem judges a check whose handler has returned. The journal is locked.
+// dryProblem returns what CheckReplay reports after the handler has returned, or nil. The journal is locked.
 func (r *execution) dryProblem(returned error) error {
 	if returned != nil && returned != errChecked {
 		return returned

@@ -1,4 +1,6 @@
-// How a job is parked, and how long it stays in the worker first. All of it runs with the journal locked.
+// Parks a job whose handler only waits: its lease ends, and the broker offers it again when an entry settles. To save that replay, a
+// handler with a long journal first "stays": the broker holds the parking write for a moment, while the handler lends its slot to other
+// jobs. All of it runs with the journal locked.
 
 package worker
 
@@ -13,7 +15,7 @@ import (
 )
 
 const (
-	// askMin and askMax bound the time until open entries are asked for again.
+	// askMin and askMax bound the time between two polls for settled entries.
 	askMin = 10 * time.Millisecond
 	askMax = time.Second
 	// stayMax is how long the broker may hold a write that parks. A journal with fewer than stayEntriesMin is cheap to replay.
@@ -23,7 +25,7 @@ const (
 	stayShare = 10
 )
 
-// nextAsk returns when a handler that waits, and is not parked, asks for news after this answer.
+// nextAsk returns when a handler that waits, and is not parked, next polls for settled entries.
 func nextAsk(answer *millracepb.WriteJournalResponse) time.Time {
 	if answer.NextDueInMs == nil {
 		return time.Now().Add(askMax)
@@ -43,7 +45,7 @@ func (e *execution) timeLimit() time.Duration {
 	return limit
 }
 
-// beginStay returns how long the handler can wait here, ms, or nil.
+// beginStay returns for how many milliseconds the waiting handler may stay in memory, or nil if its job must be parked at once.
 func (e *execution) beginStay() *uint32 {
 	j, h := e.journal, e.journal.held
 	if len(j.settled) < stayEntriesMin || h.session.replaysEachStep {

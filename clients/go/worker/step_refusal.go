@@ -1,4 +1,5 @@
-// The ways in which the worker ends an execution, and which failures must not end or undo a run.
+// The errors with which the worker itself ends an execution, after a mistake of the handler or when its code does not match the journal.
+// They neither end nor undo the run, so that a bad release does no lasting harm.
 
 package worker
 
@@ -27,7 +28,7 @@ type checkError struct{ error }
 
 func (e checkError) Unwrap() error { return e.error }
 
-// incidentRetries tells the broker so.
+// incidentRetries, as the retries of a failure, asks the broker for an incident whatever the run's OnExhausted says.
 const incidentRetries = -1
 
 func checkFailure(format string, values ...any) *Failure {
@@ -70,8 +71,9 @@ func (h *heldJob) giveUp() {
 	h.abort(ErrClosing)
 }
 
-// mustStayOpen reports whether an error that has used up the attempts may be the fault of the code, and not of the run. That is so if
-// entries are unread, or if the run would be undone for it. An old journal is undone, as its handler expects.
+// mustStayOpen reports whether an error that has used up the attempts raises an incident instead of ending the run. That is so if it may be
+// a bug of a new release: the replay had not reached the end of the journal, or steps would be undone for it. An old journal is undone all
+// the same, as its handler expects.
 func (h *heldJob) mustStayOpen(job *Job, err error) bool {
 	if typeOf(err) == permanentType || errors.As(err, new(*StepError)) {
 		return false
@@ -83,7 +85,7 @@ func (h *heldJob) mustStayOpen(job *Job, err error) bool {
 	return (err != nil && hasUnread) || (hasUndos && !h.openJournal().isOld())
 }
 
-// progressOf says what the journal has, and whether the handler has yet to ask for some of it. The attempt may be nil.
+// progressOf reports whether the handler has yet to ask for some entries, and whether the journal has any to undo. The attempt may be nil.
 func (a *attempt) progressOf(job *Job) (hasUnread, hasUndos bool) {
 	if a == nil || a.steps.Load() == nil || a.steps.Load() == noSteps {
 		return job.hasJournal, false
@@ -91,11 +93,11 @@ func (a *attempt) progressOf(job *Job) (hasUnread, hasUndos bool) {
 	e := a.steps.Load()
 	e.journal.mu.Lock()
 	defer e.journal.mu.Unlock()
-	return len(e.owed()) > 0, slices.ContainsFunc(e.journal.settled, (*millracepb.JournalEntry).GetHasUndo)
+	return len(e.unasked()) > 0, slices.ContainsFunc(e.journal.settled, (*millracepb.JournalEntry).GetHasUndo)
 }
 
-// unreadable returns the failure for an input that does not fit this worker, which another version of it may have read. A worker with
-// the right codec can also go on from steps that this one has made.
+// unreadable returns the failure for an input that this worker cannot read. If the run has begun, another version of the worker has read
+// it, or one with the codec can go on, so the run gets an incident and does not end.
 func (j *Job) unreadable(err error, needsCodec bool) error {
 	if hasUnread, hasUndos := j.attempt.progressOf(j); hasUnread || (needsCodec && hasUndos) {
 		return refusal(err)

@@ -94,7 +94,7 @@ func (e *execution) noteStep(ctx context.Context, step *stepCall, position int) 
 	}
 	delete(e.undos.missing, position)
 	e.undos.noted[position] = func() ([]pendingUndo, error) {
-		return []pendingUndo{{step.stepSettings, step.name, ctx, sequelOf(step.name, " (undo)", position), run}}, nil
+		return []pendingUndo{{step.stepSettings, step.name, ctx, followUpOf(step.name, " (undo)", position), run}}, nil
 	}
 }
 
@@ -147,7 +147,7 @@ func (e *execution) undosOfChildren(
 		id := fmt.Sprintf("%s:%s#%d:%d:undo", e.jobID, call.Name, index, call.Occurrence)
 		if child.Failure == nil {
 			all = append(all, pendingUndo{
-				name: name, ctx: ctx, record: sequelOf(call.Name, suffix, position),
+				name: name, ctx: ctx, record: followUpOf(call.Name, suffix, position),
 				run: func(ctx context.Context) error { return run(ctx, id, index, child.Value) },
 			})
 		}
@@ -200,7 +200,7 @@ func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
 		beganAt := time.Now()
 		_, err := e.callGuarded(context.WithoutCancel(step.ctx), step.timeout, func(ctx context.Context) (any, error) {
 			// Tells an operation in this code from one in a goroutine that the handler has left behind.
-			defer markLane()()
+			defer markBranchGoroutine()()
 			return nil, step.run(ctx)
 		})
 		if err != nil {
@@ -232,7 +232,7 @@ func (e *execution) undoFailed(due []pendingUndo, thrown error, write func(*mill
 	if step.hasAttempts && !isLast && e.ctx.Err() == nil {
 		failed, _ := e.stepEntryOf(nil, thrown) // Only the variables of a BPMN error can be refused.
 		failed.Value = retryMark(isRetried)
-		if problem := write(stepEntry(sequelOf(step.name, " (undo failed)", position), failed)); problem != nil {
+		if problem := write(stepEntry(followUpOf(step.name, " (undo failed)", position), failed)); problem != nil {
 			return problem
 		}
 		if isRetried {

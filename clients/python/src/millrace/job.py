@@ -12,7 +12,7 @@ from millrace._time import Duration, checked_ms, seconds
 from millrace.errors import NonRetryableError
 from millrace.steps import Steps
 lazy from millrace._contract.gateway.gateway_pb2 import ActivatedJob
-lazy from millrace._steps.uses import Uses
+lazy from millrace._steps.base_operations import BaseOperations
 lazy from millrace._values import Record
 
 LostReason = Literal["gone", "ended", "replaced", "closing", "timeout"]
@@ -228,13 +228,13 @@ class Job[V: Mapping[str, Any]](Steps):
         send = getattr(self._lease, "add_line", None)
         return JobLog({"type": self.type, "job_key": self.key}, send)
 
-    def _uses(self) -> Uses:
-        if (uses_of := getattr(self._lease, "uses", None)) is None:
+    def _operations(self) -> BaseOperations:
+        if (operations_of := getattr(self._lease, "operations", None)) is None:
             raise NonRetryableError(
                 "Expected durable steps in a handler, but this is the job of an interceptor"
             )
-        uses: Uses = uses_of(self)
-        return uses
+        operations: BaseOperations = operations_of(self)
+        return operations
 
     def __repr__(self) -> str:
         return f"<Job {self.key} {self.type!r} of {self.process_id!r}>"

@@ -8,7 +8,7 @@ lazy from typing import Unpack
 lazy from uuid import UUID
 
 from millrace._results import read_as
-lazy from millrace._steps.uses import Uses
+lazy from millrace._steps.base_operations import BaseOperations
 lazy from millrace._time import Duration
 lazy from millrace._values import Record
 lazy from millrace.errors import BpmnError, StepFailedError
@@ -86,7 +86,7 @@ class Steps:
 
     __slots__ = ()
 
-    def _uses(self) -> Uses:
+    def _operations(self) -> BaseOperations:
         raise NotImplementedError
 
     def _emit_blocking(self, name: str, data: Record | None) -> None:
@@ -95,7 +95,7 @@ class Steps:
     @property
     def sync(self) -> SyncSteps:
         """The same calls for code in a thread. They block."""
-        return SyncSteps(self._uses(), self._emit_blocking)
+        return SyncSteps(self._operations(), self._emit_blocking)
 
     @overload
     def read[T](self, kind: type[T], value: object) -> T: ...
@@ -110,7 +110,7 @@ class Steps:
 
         Raises MALFORMED_ANSWER, with the place that does not fit.
         """
-        return read_as(kind, value, "value", keeps_text=self._uses().keeps_text)
+        return read_as(kind, value, "value", keeps_text=self._operations().keeps_text)
 
     def step(
         self,
@@ -136,15 +136,15 @@ class Steps:
 
         A step without `attempts` has the number and the backoff of its job.
         """
-        uses = self._uses()
-        uses.note_undo(undo)
-        return uses.awaited("step", name, key, code, attempts, backoff, timeout, undo)
+        operations = self._operations()
+        operations.note_undo(undo)
+        return operations.awaited("step", name, key, code, attempts, backoff, timeout, undo)
 
     def sleep(
         self, name: str, time: Duration | datetime, *, key: Key | None = None
     ) -> Coroutine[Any, Any, None]:
         """Wait for a duration, or until a time that has a zone, by the clock of the broker."""
-        return self._uses().awaited("sleep", name, key, time)
+        return self._operations().awaited("sleep", name, key, time)
 
     def wait_for(
         self,
@@ -159,7 +159,7 @@ class Steps:
 
         Return None after `timeout`. A message without variables gives `{}`, so test with `is None`.
         """
-        return self._uses().awaited("wait", name, key, correlation_key, timeout, message)
+        return self._operations().awaited("wait", name, key, correlation_key, timeout, message)
 
     def call(
         self,
@@ -179,7 +179,7 @@ class Steps:
         cancelled, and the type is `TimeoutError`.
         """
         given = {**options, "timeout": timeout}
-        return self._uses().awaited("call", name, key, job, variables, process, given)
+        return self._operations().awaited("call", name, key, job, variables, process, given)
 
     def call_all(
         self,
@@ -196,7 +196,7 @@ class Steps:
         Return each result, or the error that `call` would raise, in the order of the inputs. They
         take one entry of the journal. A replay must give the same inputs.
         """
-        return self._uses().awaited("call_all", name, key, job, inputs, concurrency, options)
+        return self._operations().awaited("call_all", name, key, job, inputs, concurrency, options)
 
     def enqueue(
         self,
@@ -211,7 +211,7 @@ class Steps:
 
         Without an `id` it gets one from the step, so a repeat within 24 hours starts no second run.
         """
-        return self._uses().awaited("enqueue", name, key, job, variables, options)
+        return self._operations().awaited("enqueue", name, key, job, variables, options)
 
     def all(self, *operands: Operand) -> Coroutine[Any, Any, list[Any]]:
         """Run the operands side by side. Return their results in order, or raise the first error.
@@ -220,7 +220,7 @@ class Steps:
         arguments, which runs in a thread unless it is `async`. An error cancels the others,
         whose running steps finish. Their waits and calls stay open.
         """
-        return self._uses().awaited("all", "all", None, operands)
+        return self._operations().awaited("all", "all", None, operands)
 
     def race(self, /, **operands: Operand) -> Coroutine[Any, Any, tuple[str, Any]]:
         """Return the label and the result of the operand that ends first, or raise its error.
@@ -228,7 +228,7 @@ class Steps:
         Operands are as for `all`, and the losers are cancelled. Their sleeps, waits and calls are
         withdrawn, and their steps are aborted unless they have an undo.
         """
-        return self._uses().awaited("race", "race", None, operands)
+        return self._operations().awaited("race", "race", None, operands)
 
     def patched(
         self, name: str, *, key: Key | None = None, deprecated: bool = False
@@ -238,7 +238,7 @@ class Steps:
         A run has one answer for each name and `key`. With `deprecated` it is always True, and
         code without the call can serve the run.
         """
-        return self._uses().awaited("patch", name, key, deprecated)
+        return self._operations().awaited("patch", name, key, deprecated)
 
     def receive(
         self, names: str | Sequence[str], *, timeout: Duration | None = None
@@ -247,25 +247,27 @@ class Steps:
 
         Return None after `timeout`. One that loses in `race` takes nothing.
         """
-        return self._uses().awaited("receive", "receive", None, names, timeout)
+        return self._operations().awaited("receive", "receive", None, names, timeout)
 
     def restart(self, variables: Record | None = None) -> Coroutine[Any, Any, NoReturn]:
         """Begin the run anew with this input, an empty journal and new idempotency keys.
 
         Its key, id and mailbox stay. The handler ends as at parking.
         """
-        return self._uses().awaited("restart", "restart", None, variables)
+        return self._operations().awaited("restart", "restart", None, variables)
 
 
 class SyncSteps:
     """`Job.sync`. A call raises `asyncio.CancelledError` when the job is parked or lost."""
 
-    __slots__ = ("_emit", "_uses")
+    __slots__ = ("_emit", "_operations")
 
     def __init__(
-        self, uses: Uses, emit: Callable[[str, Record | None], None] = lambda _name, _data: None
+        self,
+        operations: BaseOperations,
+        emit: Callable[[str, Record | None], None] = lambda _name, _data: None,
     ) -> None:
-        self._uses, self._emit = uses, emit
+        self._operations, self._emit = operations, emit
 
     def emit(self, name: str, data: Record | None = None) -> None:
         """See `Job.emit`."""
@@ -283,12 +285,12 @@ class SyncSteps:
         undo: Callable[..., object] | None = None,
     ) -> Any:
         """Do what `Job.step` does. Without a `timeout`, `code` runs in the calling thread."""
-        self._uses.note_undo(undo)
-        return self._uses.blocking("step", name, key, code, attempts, backoff, timeout, undo)
+        self._operations.note_undo(undo)
+        return self._operations.blocking("step", name, key, code, attempts, backoff, timeout, undo)
 
     def sleep(self, name: str, time: Duration | datetime, *, key: Key | None = None) -> None:
         """Do what `Job.sleep` does."""
-        self._uses.blocking("sleep", name, key, time)
+        self._operations.blocking("sleep", name, key, time)
 
     def wait_for(
         self,
@@ -300,7 +302,7 @@ class SyncSteps:
         key: Key | None = None,
     ) -> dict[str, Any] | None:
         """Do what `Job.wait_for` does."""
-        variables = self._uses.blocking("wait", name, key, correlation_key, timeout, message)
+        variables = self._operations.blocking("wait", name, key, correlation_key, timeout, message)
         return cast("dict[str, Any] | None", variables)
 
     def call(
@@ -316,7 +318,7 @@ class SyncSteps:
     ) -> Any:
         """Do what `Job.call` does."""
         given = {**options, "timeout": timeout}
-        return self._uses.blocking("call", name, key, job, variables, process, given)
+        return self._operations.blocking("call", name, key, job, variables, process, given)
 
     def call_all(
         self,
@@ -331,7 +333,7 @@ class SyncSteps:
         """Do what `Job.call_all` does."""
         # A query of Django must not run in the event loop.
         given = (job, list(inputs), concurrency, options)
-        return cast("Outcomes", self._uses.blocking("call_all", name, key, *given))
+        return cast("Outcomes", self._operations.blocking("call_all", name, key, *given))
 
     def enqueue(
         self,
@@ -343,28 +345,28 @@ class SyncSteps:
         **options: Unpack[EnqueueOptions],
     ) -> int:
         """Do what `Job.enqueue` does."""
-        return cast("int", self._uses.blocking("enqueue", name, key, job, variables, options))
+        return cast("int", self._operations.blocking("enqueue", name, key, job, variables, options))
 
     def all(self, *operands: Operand) -> list[Any]:
-        """Do what `Job.all` does. For one use as an operand, leave out `sync`: `job.sleep(...)`."""
-        return cast("list[Any]", self._uses.blocking("all", "all", None, operands))
+        """Do what `Job.all` does. For a single step or sleep as an operand, leave out `sync`."""
+        return cast("list[Any]", self._operations.blocking("all", "all", None, operands))
 
     def race(self, /, **operands: Operand) -> tuple[str, Any]:
         """Do what `Job.race` does. Operands are as for `all`."""
-        return cast("tuple[str, Any]", self._uses.blocking("race", "race", None, operands))
+        return cast("tuple[str, Any]", self._operations.blocking("race", "race", None, operands))
 
     def patched(self, name: str, *, key: Key | None = None, deprecated: bool = False) -> bool:
         """Do what `Job.patched` does."""
-        return cast("bool", self._uses.blocking("patch", name, key, deprecated))
+        return cast("bool", self._operations.blocking("patch", name, key, deprecated))
 
     def receive(
         self, names: str | Sequence[str], *, timeout: Duration | None = None
     ) -> Message | None:
         """Do what `Job.receive` does."""
-        message = self._uses.blocking("receive", "receive", None, names, timeout)
+        message = self._operations.blocking("receive", "receive", None, names, timeout)
         return cast("Message | None", message)
 
     def restart(self, variables: Record | None = None) -> NoReturn:
         """Do what `Job.restart` does."""
-        self._uses.blocking("restart", "restart", None, variables)
+        self._operations.blocking("restart", "restart", None, variables)
         raise AssertionError("Expected a restart to end the handler")

@@ -25,7 +25,7 @@ from millrace._results import definition_served_by
 from millrace._standard_form import in_standard_form
 from millrace._testing.answers import Answers
 from millrace._testing.idle import until_idle
-from millrace._testing.instant import InstantUses
+from millrace._testing.instant import InstantOperations
 from millrace._testing.memory_run import MemoryRun
 from millrace._testing.replay_check import open_runs, problem_of
 from millrace._time import Duration, seconds
@@ -60,12 +60,12 @@ class _FixedLease:
 
     def __init__(self, answers: Answers) -> None:
         self._answers = answers
-        self._uses: InstantUses | None = None
+        self._operations: InstantOperations | None = None
 
-    def uses(self, job: Job[Any]) -> InstantUses:
+    def operations(self, job: Job[Any]) -> InstantOperations:
         """Return durable steps that need no broker."""
-        self._uses = self._uses or InstantUses(job, self._answers)
-        return self._uses
+        self._operations = self._operations or InstantOperations(job, self._answers)
+        return self._operations
 
     async def extend(self, duration: float) -> None:
         """Do nothing."""

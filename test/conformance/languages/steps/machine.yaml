@@ -1,7 +1,7 @@
 # The step machine of all SDKs: for each state, its events and the state that follows. Each has a case in transitions/STATE.yaml.
 replaying:
   settled use: replaying
-  new use: running
+  new operation: running
   check refuses: ending
   journal says undo: undoing
   handler ends: ending

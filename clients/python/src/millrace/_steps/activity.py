@@ -1,4 +1,8 @@
-"""Knows when a handler is idle, from the branches that wait for the step machine."""
+"""Finds out when a handler is idle, which is when the step machine may act.
+
+asyncio has no way to ask, so this counts turns of the event loop since the handler last did
+something. A branch is the handler itself, or an operand of `job.all` or `job.race`.
+"""
 
 import asyncio
 import threading
@@ -14,11 +18,11 @@ if TYPE_CHECKING:
 
 
 _TURNS_MIN = 3
-"""Turns of the event loop after which a handler is idle, if each of its branches waits in a use."""
+"""Turns of the event loop after which a handler is idle, if all branches await an operation."""
 _TURNS_MAX = 40
-"""The same for any other. A result needs two or three to pass each `gather` or task group."""
+"""The same for other handlers. A result needs two or three to pass each `gather` or task group."""
 _OWN_WORK_MAX = 60.0
-"""How long a branch that is in no use keeps a waiting job in its worker, in seconds."""
+"""How long a branch that is busy with its own code delays the parking of its job, in seconds."""
 _OWN_TASKS_MAX = 1.0
 """The same while a task of the handler's own is in a step's pause, which ends by itself."""
 
@@ -40,7 +44,7 @@ class Waiter(NamedTuple):
 
     @property
     def is_seen(self) -> bool:
-        """Whether the worker knows all that waits for it."""
+        """Whether only `job.all` and `job.race` lie between it and the handler."""
         return self.is_branch and self.branch.is_seen
 
 
@@ -60,7 +64,7 @@ class Activity:
         self.is_reacting = False
         """The handler has got a result, and has not been idle since."""
         self.interrupted: str | None = None
-        """A use that the handler has cancelled for a reason which a replay lacks."""
+        """An operation that the handler has cancelled for a reason that a replay lacks."""
 
     @property
     def is_idle(self) -> bool:
@@ -68,22 +72,24 @@ class Activity:
         return self._turns is None and not self._starting
 
     @property
-    def all_rest(self) -> bool:
-        """Whether each branch waits in a use."""
-        return all(one.rests for one in self.branches)
+    def all_blocked(self) -> bool:
+        """Whether each branch waits in an operation."""
+        return all(one.is_blocked for one in self.branches)
 
     @property
     def quiet_at(self) -> float:
-        """From when a waiting handler counts as one that only a result can wake."""
-        if self.all_rest:
+        """The time from which only a result is assumed to wake the handler, so it may be parked."""
+        if self.all_blocked:
             return self.active_at
         has_own = any(not one.is_seen for one in self.waiters.values())
         return self.active_at + (_OWN_TASKS_MAX if has_own else _OWN_WORK_MAX)
 
     @property
     def threads_react_until(self) -> float:
-        """Until when a thread may be on its way from a result to its next use beside others."""
-        woken = (one.woken_at for one in self.branches if not one.rests and len(self.branches) > 1)
+        """Until when the next result waits for a woken thread to reach its next operation."""
+        woken = (
+            one.woken_at for one in self.branches if not one.is_blocked and len(self.branches) > 1
+        )
         return max(woken, default=float("-inf")) + THREAD_REACTION_MAX
 
     def note(self) -> None:
@@ -115,7 +121,7 @@ class Activity:
             self.note()
 
     async def watch(self, branch: Branch, *, is_thread: bool) -> bool:
-        """Watch a new branch. Wait until a thread is in its first use, and return if it is."""
+        """Watch a new branch. Wait until a thread makes an operation; return whether it has."""
         assert branch.task is not None
         self.branches.add(branch)
         branch.task.add_done_callback(lambda _: self._has_ended(branch))
@@ -140,7 +146,7 @@ class Activity:
 
     def _tick(self) -> None:
         self._turns = (self._turns or 0) + 1
-        is_exact = self._turns == _TURNS_MIN and not self._has_own_tasks and self.all_rest
+        is_exact = self._turns == _TURNS_MIN and not self._has_own_tasks and self.all_blocked
         if self._turns < _TURNS_MAX and not is_exact:
             self._loop.call_soon(self._tick)
             return

@@ -1,4 +1,7 @@
-"""The task or thread that makes a use. It waits for the worker's loop, and runs a step's code."""
+"""Connects the task or thread that makes an operation with the worker's event loop.
+
+The step machine runs in that loop, but the code of a step runs where its caller is.
+"""
 
 import asyncio
 import concurrent.futures
@@ -21,14 +24,14 @@ if TYPE_CHECKING:
     from millrace.steps import RunningStep
 
 inside_step: contextvars.ContextVar[object] = contextvars.ContextVar("inside_step", default=None)
-"""The run whose step this code belongs to."""
+"""Inside a step or undo, the step machine that runs it. An operation there is refused."""
 
 Ended = tuple[Any, BaseException | None]
 """What the code of a step has returned, or raised."""
 
 
 class Caller(Protocol):
-    """Makes one use."""
+    """Makes one operation."""
 
     identity: object
     """Its task or thread."""
@@ -46,9 +49,9 @@ class LoopCaller:
         self.identity: object = asyncio.current_task()
         self.is_in_transaction = False
 
-    def wait(self, use: Coroutine[Any, Any, Any]) -> Awaitable[Any]:
-        """Run the use in the loop of the worker."""
-        return use if self._loop is self._home else in_loop(self._home, use)
+    def wait(self, operation: Coroutine[Any, Any, Any]) -> Awaitable[Any]:
+        """Run the operation in the loop of the worker."""
+        return operation if self._loop is self._home else in_loop(self._home, operation)
 
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Run an `async` function in the loop of the caller, and any other in a thread."""
@@ -58,7 +61,7 @@ class LoopCaller:
 
 
 class ThreadCaller:
-    """A thread. It runs the code of its steps itself, which so has its connections and locks."""
+    """A thread. It runs the code of its steps itself, so they can use its connections and locks."""
 
     def __init__(self, home: asyncio.AbstractEventLoop, thread: object) -> None:
         self._home = home
@@ -68,9 +71,9 @@ class ThreadCaller:
         self.is_handling_error = sys.exc_info()[1] is not None
         self.is_in_transaction = is_in_transaction()
 
-    def wait(self, use: Coroutine[Any, Any, Any]) -> Any:
-        """Run the use in the loop of the worker, and block until its end."""
-        result = asyncio.run_coroutine_threadsafe(use, self._home)
+    def wait(self, operation: Coroutine[Any, Any, Any]) -> Any:
+        """Run the operation in the loop of the worker, and block until its end."""
+        result = asyncio.run_coroutine_threadsafe(operation, self._home)
         result.add_done_callback(self._leave)
         while (call := self._calls.get()) is not None:
             call()

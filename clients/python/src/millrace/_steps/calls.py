@@ -15,7 +15,6 @@ from millrace._standard_form import in_standard_form
 from millrace._steps.entries import remaining_ms
 from millrace._steps.tries import argument_count
 from millrace._time import as_delay, checked_ms, epoch_ms
-from millrace.codec._envelope import CodecError
 from millrace.errors import MillraceError, NonRetryableError
 from millrace.jobs import JobCommands, JobOptions, definition_of, keys_of, options_to_wire
 from millrace.steps import CallOptions
@@ -24,6 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
     from millrace._worker.held import HeldJob
+    from millrace.codec._session import Session
     from millrace.jobs import JobDefinition, NewJob, OnExhausted
 
 _CONCURRENCY_MAX = 1_000
@@ -49,7 +49,7 @@ def call_of(
     for name in given.keys() - {"timeout", *CallOptions.__optional_keys__}:
         remedy = "Use job.enqueue" if name in _ONLY_OF_ENQUEUE else "See CallOptions"
         raise TypeError(f"Expected an option of a call, but got {name!r}. {remedy}")
-    if has_undo := ("undo" in given or None):
+    if has_undo := "undo" in given:
         argument_count(given.pop("undo"))
     if bool(job) == bool(process):
         raise ValueError("Expected either a job or a process, as in call(name, 'send-mail')")
@@ -75,8 +75,7 @@ def call_of(
     tries = options_to_wire(called)
     call.job_type, call.attempts, call.priority = called.type, tries.attempts, tries.priority
     call.backoff_from_ms, call.backoff_to_ms = tries.backoff_from_ms, tries.backoff_to_ms
-    if has_undo:
-        call.has_undo = True
+    call.has_undo = has_undo
     return call
 
 
@@ -162,14 +161,21 @@ async def enqueue_for(held: HeldJob, job: NewJob, *, is_old: bool) -> int:
         variables = in_standard_form(job.variables, has_codec=has_codec, keeps_text=is_old)
         job = replace(job, variables=variables)
         if held.codec is not None:
-            job = replace(
-                job, variables=await held.codec.encode(job.variables or {}, *keys_of(job))
-            )
+            job = replace(job, variables=await _encoded(job, held.codec))
         request = await commands._message_of(job, is_old=is_old)
         request.caller_job_key, request.caller_lease_token = held.wire.key, held.wire.jobLeaseToken
         return (await commands._enqueue_one(request)).key
     except MillraceError as error:
-        is_of_codec = isinstance(error, CodecError) and not error.retryable
-        if error.code == "INVALID_ARGUMENT" or error.is_too_large or is_of_codec:
+        if error.code == "INVALID_ARGUMENT" or error.is_too_large:
             raise NonRetryableError(error.reason) from error
         raise
+
+
+async def _encoded(job: NewJob, codec: Session) -> Any:
+    """Return the sealed input. Only a store that is unavailable is worth another try."""
+    try:
+        return await codec.encode(job.variables or {}, *keys_of(job))
+    except MillraceError as error:
+        if error.retryable:
+            raise
+        raise NonRetryableError(error.reason) from error

@@ -1,6 +1,11 @@
-"""Drives one execution of a handler over its journal: see docs/reference/steps.md.
+"""Drives one execution (one call) of a handler over the journal of its job.
 
-It acts only while the handler is idle, one action at a time, in the event loop of the worker.
+The handler's steps, sleeps, waits and calls arrive here as requests. A request whose entry has
+settled gets that entry, in the order of the journal, so that each replay goes the same way. The
+others are written to the broker or, if they are steps, run.
+
+The machine runs in the worker's event loop. It acts only while the handler is idle, and takes one
+action at a time. The rules are in docs/reference/steps.md.
 """
 
 import asyncio
@@ -14,7 +19,7 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.activity import Activity
 from millrace._steps.entries import retry_mark_of
 from millrace._steps.names import DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, RESTART, UNDO, id_of
-from millrace._steps.refusal import DepartureError, MisuseError, stopped
+from millrace._steps.refusal import MismatchError, MisuseError, stopped
 from millrace._steps.undoing import Undoing
 from millrace._steps.unread import Unread
 from millrace._worker.abandoned import give_up
@@ -33,7 +38,8 @@ if TYPE_CHECKING:
 
 
 _UNREAD_MAX = 0.5
-"""How long a waiting handler gets to ask for an unread entry, in seconds."""
+"""Seconds that a waiting handler gets to ask for the remaining entries, before its run is handed
+back to the broker for a worker with other code."""
 _NEEDS_OLD_WAY = (
     "It has taken the old way of a patch that is deprecated. Run a worker with the code that has "
     "both ways"
@@ -51,9 +57,9 @@ class Request:
     id: EntryId
     waiter: Waiter
     began_after: int
-    """How many settled entries the handler had been given when it made the use."""
+    """How many settled entries the handler had been given when it made the operation."""
     can_decide: bool
-    """Its branch ends with it, unless it is a try that another one follows."""
+    """It is the only operation of an operand of `job.race`, so its last entry decides the race."""
     entry: pb.NewEntry | None = None
     run: Callable[[Request], Awaitable[pb.NewEntry]] | None = None
     has_undo: bool = False
@@ -64,7 +70,7 @@ class Request:
     result: asyncio.Future[pb.JournalEntry] = field(default_factory=asyncio.Future)
 
     def stamped(self, entry: pb.NewEntry) -> pb.NewEntry:
-        """Tell the broker when it began, and in which races."""
+        """Add to an entry when its operation began, and which races it is in."""
         branch, entry.began_after = self.waiter.branch, self.began_after
         if names := [one.race for one in branch.chain() if one.race is not None]:
             is_retried = entry.step.HasField("failure") and retry_mark_of(entry.step)
@@ -74,7 +80,7 @@ class Request:
 
 
 class Execution:
-    """A handler that must not go on gets no further result, and is cancelled in the end."""
+    """The step machine. To stop a handler, it gives it no further result, and then cancels it."""
 
     def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, root: Branch) -> None:
         self._held, self._job, self._journal, self.root = held, job, journal, root
@@ -86,31 +92,34 @@ class Execution:
         self._waiting: dict[EntryId, Request] = {}
         """Requests whose entries have not settled."""
         self._new: list[Request] = []
-        """Those of them that the journal does not have, and that have not begun."""
+        """The waiting requests that are new to the journal, and were neither sent nor started."""
         self.latest: list[Request] = []
-        """Those made since the handler was last idle."""
+        """The requests that were made since the handler was last idle."""
         self._marked: list[Request] = []
-        """Steps whose start mark was sent."""
+        """Steps with an undo. They start once the broker has confirmed their start mark, which
+        tells it that they may have had an effect."""
         self._running: dict[asyncio.Task[None], Request] = {}
         self._undos: asyncio.Task[None] | None = None
         self._unsent: list[pb.NewEntry] = []
         self._failed: list[EntryId] = []
-        """The failure that ends the run. A manual retry depends on what began after it."""
+        """The entry whose failure the handler has raised, until it is sent. A manual retry repeats
+        that step if nothing began after it."""
         self._ready: list[tuple[int, Request]] = []
         """A heap of the requests whose entries have settled, by position."""
         self._seen = 0
         self._replayed = len(journal.settled)
-        self.given = 0
-        """How many settled entries lie behind the handler."""
+        self.received = 0
+        """The position in the journal up to which the handler has received entries."""
         self._needs_replay = False
         """The next step must run in a new execution."""
         self._sees_checkpoint, journal.lone_step = journal.has_step_checkpoint, None
-        """The variables of the handler may have the checkpoint of a step."""
+        """The handler's variables may hold a checkpoint of a step, which the next must not see."""
         self._is_parking = False
         self._went_on_after: float | None = None
-        """For how long the handler had been idle when it went on in spite of the parking."""
+        """Set if the handler went on while its job was being parked: its idle time, in seconds."""
         self._cut_off: set[object] = set()
-        """The tasks and threads that were stopped in a use. What they do next is a clean-up."""
+        """The tasks and threads that were cancelled while they waited for an operation. Any further
+        operation of theirs is a clean-up, and does not show that the job was parked too early."""
         self._timer: asyncio.TimerHandle | None = None
         self._is_ending = False
         self._outcome: Outcome | None = None
@@ -129,7 +138,7 @@ class Execution:
         return self._is_aborted or self._held.lost is not None
 
     def admit(self, waiter: Waiter) -> None:
-        """Note a new use. Raise CancelledError if the handler has been told to stop."""
+        """Note a new operation. Raise CancelledError if the handler has been told to stop."""
         # Parking does not reach a thread of the handler's own, nor a task that it does not await.
         is_apart = self._wound_down is not None or not isinstance(waiter.identity, asyncio.Task)
         was_busy = is_apart and not waiter.is_seen and waiter.identity not in self._cut_off
@@ -171,14 +180,14 @@ class Execution:
         await self.settle(end)
 
     def may_take_message(self, request: Request) -> bool:
-        """Return whether the broker has a wait that the handler has left, and has not withdrawn."""
+        """Return whether a wait that the handler has abandoned is still open at the broker."""
         position = self._journal.positions.get(request.id)
         if position is None:
             return request not in self._new
         return self._journal.settled[position].failure.type != "Lost"
 
     def takes_patch(self, marker: pb.NewEntry) -> bool:
-        """Return whether the run takes the new way. A new marker is written before any step."""
+        """Return whether the run takes the new code. A new answer is written before any step."""
         journal = self._journal
         self.unread.take(id_of(marker))
         is_deprecated = marker.step.value == DEPRECATED_PATCH
@@ -189,10 +198,10 @@ class Execution:
             return not is_old
         if self.unread or self.undoing is not None:
             return False
-        # A step of the old code may have run without an entry.
-        if self.given <= journal.interrupted_after and not is_deprecated:
+        # After an interruption, a step of the old code may have run without leaving an entry.
+        if self.received <= journal.interrupted_after and not is_deprecated:
             marker.step.value = OLD_WAY
-        marker.began_after = self.given
+        marker.began_after = self.received
         self._unsent.append(marker)
         return marker.step.value != OLD_WAY
 
@@ -205,7 +214,11 @@ class Execution:
     async def refuse(
         self, waiter: Waiter, failure: Failed, *, is_unfit: bool, is_nested: bool
     ) -> NoReturn:
-        """Let a use wait until the handler is cancelled. `is_unfit`: another worker may do."""
+        """End the execution for a mistake of the handler, and wait until that is cancelled.
+
+        `is_unfit`: the code does not match the journal, so the run is handed back for another
+        worker. `is_nested`: the operation was made inside a step or an undo.
+        """
         if is_nested:  # A step with another one inside would never end.
             self._drop_steps(lambda _: True)
         if self.undoing is None or not self.undoing.has_all:
@@ -218,7 +231,10 @@ class Execution:
     def handler_ended(
         self, refusal: Failed | None, failed: EntryId | None, *, has_result: bool
     ) -> None:
-        """Note its end. `failed`: the entry whose final failure it has raised."""
+        """Note that the handler has returned or raised.
+
+        `refusal` replaces its outcome. `failed` is the entry whose final failure it has raised.
+        """
         if self.undoing is not None:
             if not self.undoing.has_all:
                 self._end(self.undoing.refusal(), is_unfit=True)
@@ -249,7 +265,7 @@ class Execution:
                 await asyncio.wait(code, timeout=stop_limit)
 
     def abort(self) -> None:
-        """Cancel all uses and running steps. One that obeys may return half of its work."""
+        """Cancel all operations and steps. A cancelled step may return half of its work."""
         if self._is_aborted:
             return
         self._is_aborted = True
@@ -265,7 +281,10 @@ class Execution:
         return Unread()
 
     def _end(self, outcome: Outcome | None, *, is_unfit: bool = False) -> None:
-        """Begin and hand over nothing more. The first outcome counts; None is the handler's."""
+        """Begin to wind down: nothing more starts, and the handler gets no further result.
+
+        The first outcome counts. None stands for the handler's own.
+        """
         if not self._is_ending:
             self._is_ending, self._outcome = True, outcome
             self._journal.is_unfit = is_unfit and outcome is not None
@@ -294,7 +313,7 @@ class Execution:
             self._advance()
 
     def _is_due(self, time: float) -> bool:
-        """Return whether a time has come. If not, look again by then."""
+        """Return whether a time has come. If not, set a timer that runs the machine then."""
         if (left := time - self._loop.time()) > 0:
             self._timer = self._loop.call_later(left, self._on_change)
         return left <= 0
@@ -323,15 +342,15 @@ class Execution:
             self._hand_over()
         elif self.undoing is not None:
             self._undo(self.undoing)
-        elif self._departs():
-            self._give_up_later(stopped("the run", self.unread.describe()))
+        elif self._is_mismatch():
+            self._hand_back_later(stopped("the run", self.unread.describe()))
         elif self._rules.only_checks:
             self._end(GivenBack())
         else:
             self._begin()
 
-    def _departs(self) -> bool:
-        """Return whether an idle handler has left the way that its journal shows."""
+    def _is_mismatch(self) -> bool:
+        """Return whether the idle handler has failed to ask for an entry of its journal."""
         return bool(self.unread)
 
     def _take_settled(self) -> None:
@@ -354,22 +373,26 @@ class Execution:
         elif not request.result.done():
             if not self._is_due(self.activity.threads_react_until):
                 return
-            # What follows the last entry may never have run, and need not be in a step.
+            # `check_replay` stops here: the code behind the last entry may never have run, and may
+            # have effects outside of steps.
             if is_last and self._rules.only_checks and not (journal.open or self.unread):
                 self._end(GivenBack())
                 return
             if entry.fan_out.total and entry.fan_out.number not in journal.outcomes:
                 journal.read_outcomes(entry.fan_out)
                 return
-            self.given = max(self.given, position + 1)
+            self.received = max(self.received, position + 1)
             self.activity.is_reacting = True
             request.result.set_result(entry)
         heapq.heappop(self._ready)
         self.is_past_journal |= is_last
         self.activity.note()
 
-    def _give_up_later(self, refusal: Failed) -> None:
-        """Hand the run back. A handler that is only in its own code has the limits of its task."""
+    def _hand_back_later(self, refusal: Failed) -> None:
+        """Hand the run back unless the handler goes on soon.
+
+        One that waits for no entry is busy with its own code, which only its timeout limits.
+        """
         activity = self.activity
         if self._waiting and self._is_due(max(activity.active_at + _UNREAD_MAX, activity.quiet_at)):
             self._end(refusal, is_unfit=True)
@@ -379,7 +402,7 @@ class Execution:
             self._end(await undoing.run(lambda: self.is_stopped))
 
         if not undoing.has_all:
-            self._give_up_later(undoing.refusal())
+            self._hand_back_later(undoing.refusal())
         # An undo may read variables that the handler has yet to set.
         elif self._undos is None and (self._wound_down or self._is_due(self.activity.quiet_at)):
             self.is_past_journal = True
@@ -387,7 +410,10 @@ class Execution:
             self._undos.add_done_callback(self._on_code_end)
 
     def _begin(self) -> None:
-        """Open what is new, and then start the steps: they may cause a message, or need a patch."""
+        """Write new sleeps, waits, calls and patches, and only then start new steps.
+
+        A step may cause the message of a wait, or depend on the answer of a patch.
+        """
         journal, held = self._journal, self._held
         # One of them may have lost a race, or another worker may have written it meanwhile.
         fresh = [one for one in self._new if one.id in self._waiting and not one.result.done()]
@@ -395,8 +421,8 @@ class Execution:
         if steps and self._loop.time() >= held.deadline:
             held.runner.lose(held, "ended")
             return
-        has_grown = self._rules.replays_each_step and self.given > self._replayed
-        # Another worker can go on from here, so no step is cut off at the deadline of a drain.
+        has_grown = self._rules.replays_each_step and self.received > self._replayed
+        # A draining worker gives the job back between steps, so that its deadline cuts none off.
         if steps and (
             held.runner.is_draining or self._needs_replay or (has_grown and not self._running)
         ):
@@ -444,12 +470,12 @@ class Execution:
         except MisuseError as error:
             if not step.is_dropped:
                 failure = stopped(f"the result of {step.id}", error)
-                self._end(failure, is_unfit=isinstance(error, DepartureError))
+                self._end(failure, is_unfit=isinstance(error, MismatchError))
         else:
             if not (step.is_dropped or self.is_stopped):
                 self._record(step, entry)
-            # Only a delivery changes the variables: the next try needs the checkpoint, and the
-            # next step must not see it.
+            # The variables are read only when the job is delivered. The next try must see this
+            # step's checkpoint, and the next step must not, so both need a new execution.
             may_resume = self._journal.has_step_checkpoint and entry.step.HasField("failure")
             self._needs_replay |= self._sees_checkpoint or may_resume
         finally:
@@ -472,11 +498,11 @@ class Execution:
         park_at = math.inf
         if only_waits:
             park_at = max(activity.quiet_at, activity.active_at + journal.park_delay)
-        # Only the answer to a write tells of entries that have settled, and of a cancellation.
+        # Only the answer to a write tells of settled entries and of a cancellation, so it polls.
         has_open = any(one.run is None for one in self._waiting.values())
         poll_at = journal.poll_at if has_open or (self._running and journal.may_undo) else math.inf
         if self._loop.time() >= park_at:
-            if not activity.all_rest and all(one.is_seen for one in activity.waiters.values()):
+            if not activity.all_blocked and all(one.is_seen for one in activity.waiters.values()):
                 self._rules.warn_once(self._job, "worker-parked-early", _CUT_OFF)
             self._write(park=True)
         elif self._unsent or (poll_at < math.inf and self._is_due(min(poll_at, park_at))):

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 BRANCH_THREAD = "millrace-branch"
 THREAD_REACTION_MAX = 2.0
-"""How long the next result waits for the thread of a branch that is in no use, in seconds."""
+"""How long the next result waits for a thread that is busy with its own code, in seconds."""
 _LABEL_MAX = 200
 """A label is part of the name of an entry."""
 
@@ -30,14 +30,14 @@ class Branch:
     race: str | None = None
     """The name of its race in the journal."""
     is_plain: bool = False
-    """The operand is one use, and no function."""
+    """The operand is a single step, sleep, wait or call, whose entry decides a race."""
     is_seen: bool = True
-    """Only groups lie between it and the handler."""
+    """Only `job.all` and `job.race` lie between it and the handler, and no task of the user."""
     is_lost: bool = False
     is_cancelled: bool = False
     task: asyncio.Task[Any] | None = None
     using: set[asyncio.Task[Any]] = field(default_factory=set)
-    """The tasks that are in its uses. Those of a thread have one each."""
+    """The tasks that run its operations. Each operation of a thread has its own."""
     awaited: asyncio.Future[Any] | None = None
     """The entry or the group that its own task or thread has last waited for."""
     woken_at: float = -math.inf
@@ -56,7 +56,7 @@ class Branch:
         return any(one.is_lost for one in self.chain())
 
     @property
-    def rests(self) -> bool:
+    def is_blocked(self) -> bool:
         """Whether only the step machine can make it go on."""
         return self.awaited is not None and not self.awaited.done()
 
@@ -101,14 +101,17 @@ class Group:
     async def run(
         self, parent: Branch, race: str | None, plain: Container[object], *, is_seen: bool
     ) -> Any:
-        """Return all values, or the label and the value of the winner. `plain`: the new uses."""
+        """Return all values, or the label and the value of the winner.
+
+        `plain` are the operands that are a single operation. `race` is None for `job.all`.
+        """
         for label, operand in self._operands.items():
             is_plain = inspect.iscoroutine(operand) and operand in plain
             self._branches[label] = Branch(parent, race, is_plain, is_seen)
         if not self._branches:
             return []
         try:
-            # As in TypeScript, where a use is made before the group that it is passed to.
+            # Single operations start first, as in TypeScript, so that the journals are equal.
             for label, branch in sorted(self._branches.items(), key=lambda x: not x[1].is_plain):
                 if not branch.is_cancelled:
                     branch.task = asyncio.create_task(self._follow(label, branch))
@@ -194,8 +197,9 @@ def check_operands(operands: Mapping[str, object], *, is_race: bool) -> None:
     for label, operand in operands.items():
         if not (callable(operand) or is_unstarted(operand)):
             raise TypeError(
-                f"Expected a new use, a new coroutine or a function as the operand {label!r}, but "
-                f"got {type(operand).__name__}. What has begun elsewhere cannot be withdrawn"
+                f"Expected a new operation, a new coroutine or a function as the operand "
+                f"{label!r}, but got {type(operand).__name__}. What has begun elsewhere cannot be "
+                "withdrawn"
             )
 
 

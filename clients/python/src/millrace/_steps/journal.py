@@ -1,4 +1,10 @@
-"""The journal of one job in hand: the entries that have settled, and the writes that add more."""
+"""The worker's copy of the journal of one job, and the calls that write to it.
+
+A journal is the broker's record of a handler's steps, sleeps, waits and calls. An entry is open
+until its result is known, and then settled. A job whose handler only waits is parked: its lease
+ends, and the broker offers it again when an entry settles. To save that replay, a handler with a
+long journal first stays in memory for a moment.
+"""
 
 import asyncio
 import base64
@@ -50,12 +56,12 @@ _PART_MAX = 1_000_000
 _PART_INPUTS_MAX = 5_000
 """Most inputs of a fan-out in one request."""
 POLL_MAX = 1.0
-"""Longest time between two writes while a handler waits for news and is not parked, in seconds."""
+"""Longest time between two polls for settled entries while a job is not parked, in seconds."""
 _POLL_MIN = 0.01
 _STAY_MAX = 2.0
 """How long a waiting handler may stay in the worker, in seconds."""
 _STAY_ENTRIES_MIN = 16
-"""A shorter journal costs little to replay."""
+"""The fewest entries with which a handler stays. A shorter journal costs little to replay."""
 _STAY_SHARE = 0.1
 """The part of a task's time-out and lifetime in which its handler may stay."""
 _RESUME_MAX = 600.0
@@ -63,7 +69,8 @@ _RESUME_MAX = 600.0
 _PARK_DELAY_MAX = 3_600.0
 """The broker accepts no longer park delay, in seconds."""
 _PARK_MARGIN = 0.1
-"""Added to twice the time for which a handler was idle, in seconds."""
+"""After a job was parked too early, its park delay becomes twice the time for which its handler was
+idle, plus so many seconds."""
 _UNSUPPORTED_FOR = 60.0
 """Seconds without steps after UNIMPLEMENTED. Zeebe 8.10 has lease tokens, but no journal."""
 _NO_JOURNAL = (
@@ -93,15 +100,15 @@ class Journal:
         self.open: list[EntryId] = []
         """The open entries with which the job has come. An old journal lists only its calls."""
         self.outcomes: dict[int, list[pb.JournalEntry]] = {}
-        """Those of the fan-outs that were read and not handed over, by number."""
+        """The outcomes of the children of `call_all`, by its number, until the handler has them."""
         self.is_undoing = False
         self.park_delay = 0.0
         self._next_due_at = math.inf
         self._wrote_at = -math.inf
         self.is_old = False
-        """It has format 0: see `old_journal.py`."""
+        """An SDK of an earlier release has begun it, in format 0, whose rules differ."""
         self.interrupted_after = -1
-        """If the last lease was lost: the number of entries that it has left."""
+        """If the last attempt was cut off, as by a lost lease: the number of entries by then."""
         self.has_entries = False
         self.is_unread = False
         """The latest run of the handler has raised an error before it had asked for all entries."""
@@ -111,7 +118,7 @@ class Journal:
         self.outcome: Outcome | None = None
         """What the job gets in place of the outcome of its handler."""
         self.is_unfit = False
-        """That outcome only says that this worker cannot account for the journal."""
+        """That outcome means that this worker's code does not match, so the run is handed back."""
         self.on_change: Callable[[], None] = lambda: None
         """Tells the latest run that a write has ended."""
         runner = held.runner
@@ -136,7 +143,7 @@ class Journal:
 
     @property
     def poll_at(self) -> float:
-        """When a worker that waits for news writes again."""
+        """When the worker next polls for settled entries, by an empty write."""
         return max(self._wrote_at + _POLL_MIN, min(self._wrote_at + POLL_MAX, self._next_due_at))
 
     def merge(self) -> None:
@@ -170,7 +177,7 @@ class Journal:
             self._add(entry)
 
     async def read(self, codec: Session) -> None:
-        """Open the entries before the handler runs: a wait between two would decide a race."""
+        """Decode all entries before the handler runs. A delay between two could decide a race."""
         unread, self._unread = self._unread, ()
         for entry in await codec.decode_entries(unread):
             self._add(entry)
@@ -217,7 +224,7 @@ class Journal:
         return True
 
     def read_outcomes(self, fan_out: pb.FanOut) -> asyncio.Task[None]:
-        """Begin to read those of a fan-out. It takes the place of a write."""
+        """Begin to read the outcomes of a fan-out. It excludes writes, like another write."""
         self.writing = self._held.runner.spawn(self._read_outcomes(fan_out))
         return self.writing
 
@@ -227,7 +234,7 @@ class Journal:
         self._held.runner.lose(self._held, "closing")
 
     def resume(self, idle: float) -> None:
-        """Wake the parked job, because its handler has gone on after `idle` seconds."""
+        """Wake a job that was parked too early: its handler went on after `idle` seconds."""
         wire = self._held.wire
         log = {"type": wire.type, "job_key": wire.key, "park_delay": round(_park_delay(idle), 3)}
         message = "handler went on after its job was parked: put what it has waited for into a step"
@@ -245,7 +252,7 @@ class Journal:
         can_stay = held.renews and not (held.runner.is_draining or held.job_type.gate.is_closed)
         if len(self.settled) < _STAY_ENTRIES_MIN or not can_stay:
             return 0
-        until = held.arrived + _spare(held)
+        until = held.arrived + _stay_budget(held)
         return int(min(_STAY_MAX, until - held.runner.now()) * 1_000)
 
     async def _read_outcomes(self, fan_out: pb.FanOut) -> None:
@@ -295,8 +302,12 @@ class Journal:
             await self._write_parts(request)
         held = self._held
         goes_on = held.phase is Phase.WORKING and not (self.is_parked or self.refusal or held.lost)
-        # The handler sees nothing before it has a slot.
-        if request.stay_ms and goes_on and not await held.runner.slots.end_stay(held, _spare(held)):
+        # A handler that has stayed has lent its slot, and gets no result until it has one again.
+        if (
+            request.stay_ms
+            and goes_on
+            and not await held.runner.slots.end_stay(held, _stay_budget(held))
+        ):
             self.stop(GivenBack())
         self.writing = None
         self.on_change()
@@ -337,7 +348,7 @@ class Journal:
         self.refusal = of_error(failure, self._held.wire.retries, self._held.backoff)
 
     async def _write_parts(self, request: pb.WriteJournalRequest) -> None:
-        """Only the last part parks. Its answer has all that has settled beyond `known`."""
+        """Send a large write in parts. The last one parks, and its answer has all new entries."""
         *earlier, last = _parts_of(request.entries)
         for entries in earlier:
             part = pb.WriteJournalRequest(
@@ -360,7 +371,7 @@ class Journal:
     async def _repeat[A: Message](
         self, method: Method[Any, A], request: Any, wait: float = 0, phase: Phase = Phase.WORKING
     ) -> A | None:
-        """Return None if the request is refused, or the job is lost."""
+        """Send a request until it is answered. Return None if it is refused, or the job is lost."""
         held, runner, backoff = self._held, self._held.runner, Backoff()
         while held.phase is phase and held.lost in {None, "closing"}:
             left = held.deadline - runner.now()
@@ -415,8 +426,8 @@ def _is_success(entry: pb.NewEntry) -> bool:
     return entry.HasField("step") and not entry.step.HasField("failure")
 
 
-def _spare(held: HeldJob) -> float:
-    """Return the seconds that stays may cost a handler, and so may the wait for its slot."""
+def _stay_budget(held: HeldJob) -> float:
+    """Return the seconds for which a handler may stay in memory, or then wait for a slot."""
     return min(held.job_type.steps.timeout, held.job_type.lifetime_max) * _STAY_SHARE
 
 

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING, Any
 from millrace._steps.execution import Execution
 from millrace._steps.groups import Branch
 from millrace._steps.journal import Journal
-from millrace._steps.limits import forget_limits, watch_limits
 from millrace._steps.old_journal import OldOperations
 from millrace._steps.operations import Operations
+from millrace._steps.time_limits import forget_limits, watch_limits
 
 if TYPE_CHECKING:
     from millrace._worker.held import HeldJob
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class HandlerScope:
-    """The handler's task runs within it."""
+    """The context manager around a handler. It notes its task, and watches its time limits."""
 
     __slots__ = ("_root", "_task")
 
@@ -27,7 +27,7 @@ class HandlerScope:
     def __enter__(self) -> None:
         watch_limits()
         self._task = asyncio.current_task()
-        if self._root is not None:  # Its thread has made a use, and returned a coroutine.
+        if self._root is not None:  # Its thread has made an operation before it returned.
             self._root.task = self._task
 
     def __exit__(self, *_: object) -> None:

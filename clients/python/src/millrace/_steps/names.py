@@ -24,9 +24,9 @@ NOTE_OCCURRENCE_MIN = 1_000_000
 """From here on, an entry is a note of a codec or an SDK, which the checks of all SDKs ignore."""
 PATCH_PREFIX = "millrace:patch:"
 DEPRECATED_PATCH = '"deprecated"'
-"""The value of a patch's marker that a worker need not know."""
+"""The value of the entry of a deprecated patch. A handler need not ask for that entry."""
 OLD_WAY = "false"
-"""Another such value. It records a false answer that no entry would show."""
+"""The value of a false answer, which is recorded only after an interruption. It is optional."""
 CUT_OFF_SUFFIX = "+interrupted"
 """Ends the lease token of an outcome while a step has run that has no entry."""
 SEALED = "<sealed>"
@@ -53,7 +53,7 @@ UNDO = EntryId(STEP, "millrace:undo", 1)
 UNDOING = EntryId(STEP, "millrace:undoing", 1)
 UNDONE = EntryId(STEP, "millrace:undone", 1)
 RERUN_NAME = "millrace:rerun"
-"""Of a sleep in an old journal. It says that a failure has ended an attempt."""
+"""Names a sleep in a journal of format 0 which records that a failure has ended an attempt."""
 
 
 def is_of_handler(entry: EntryId) -> bool:
@@ -99,8 +99,8 @@ def receive_name(names: list[str]) -> str:
     return whole if is_short else f"receive:#{hashlib.sha256(whole.encode()).hexdigest()}"
 
 
-def sequel_of(name: str, word: str, position: int) -> EntryId:
-    """Return the step for what has become of the entry at this position, such as its `undo`."""
+def follow_up_of(name: str, word: str, position: int) -> EntryId:
+    """Return the id of a step about the entry at this position, such as `pay (undo)`."""
     suffix = f" ({word})"
     start = name.encode("utf-16-le")[: 2 * (NAME_MAX - len(suffix))]
     return EntryId(STEP, start.decode("utf-16-le", "ignore") + suffix, position + 1)

@@ -1,7 +1,8 @@
-"""Reads and continues journals of format 0: see "Old journals" in docs/reference/steps.md.
+"""Continues journals of format 0, which SDKs of earlier releases have begun.
 
 In that format names repeat, each call of a patch has its own entry, and a race has none. A step is
-tried once, and its last failure is written only if the handler goes on after it.
+tried once, and its last failure is written only if the handler goes on after it. Otherwise the
+job's next attempt runs it again. See "Old journals" in docs/reference/steps.md.
 """
 
 import contextlib
@@ -14,7 +15,6 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._loops import running_loop
 from millrace._steps.entries import ends_tries, retry_mark_of, settled_of
 from millrace._steps.execution import Execution, Request
-from millrace._steps.limits import is_within_limit
 from millrace._steps.names import (
     CALL,
     DEPRECATED_PATCH,
@@ -26,12 +26,13 @@ from millrace._steps.names import (
     STEP,
     EntryId,
     entry_name,
+    follow_up_of,
     id_of,
     is_of_handler,
-    sequel_of,
 )
 from millrace._steps.operations import Operations, waiter_of
-from millrace._steps.refusal import DepartureError, checked, stopped
+from millrace._steps.refusal import MismatchError, checked, stopped
+from millrace._steps.time_limits import is_within_limit
 from millrace._steps.tries import as_by
 from millrace._steps.unread import Unread
 from millrace._worker.outcome import GivenBack
@@ -41,17 +42,17 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from types import CellType
 
+    from millrace._steps.base_operations import Named
     from millrace._steps.groups import Branch
     from millrace._steps.journal import Journal
     from millrace._steps.tries import Tries
     from millrace._steps.undoing import Undoing
-    from millrace._steps.uses import Named
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed
     from millrace.job import Job
 
 _TIMED_OUT = "millrace:timed-out"
-"""Names the steps that say which use a time limit of asyncio has cancelled."""
+"""Names the steps that say which operation a time limit of asyncio has cancelled."""
 _CHECKPOINT = (
     "The replays of this old journal may depend on it. Remove this job.progress, and let its loop "
     "begin at the first item: finished steps return at once"
@@ -82,7 +83,10 @@ def _rerun_mark(position: int) -> EntryId:
 
 
 class _Ahead(Unread):
-    """Only entries beyond the one that the handler got last count. Others are of removed steps."""
+    """The unread entries behind the last one that the handler got.
+
+    Earlier ones may belong to steps that were removed from the code, and do not count.
+    """
 
     def __init__(self, journal: Journal, *, has_codec: bool) -> None:
         super().__init__()
@@ -115,14 +119,15 @@ class _OldExecution(Execution):
         self.closures: list[tuple[str, CellType, object]] = []
         """The variables of undos, with the values that they had at their steps."""
         self._withheld: list[tuple[Request, pb.NewEntry]] = []
-        """Last failures that are not written. The handler has the first if `_is_thrown`."""
+        """Final failures of steps that are not written yet. If `_is_thrown`, the handler has
+        received the first."""
         self._is_thrown = False
         self._reported = 0
         self._stored_failure: Failed | None = None
         self._written: tuple[int, pb.NewEntry] | None = None
         """A failure that the handler has gone on from, and where a replay must find it."""
         self.timed_out: dict[EntryId, EntryId] = {}
-        """The notes of time limits, by the use that was cancelled."""
+        """For each operation that a time limit has cancelled, the entry that records that."""
         note = EntryId(STEP, _TIMED_OUT, NOTE_OCCURRENCE_MIN + 1)
         while (position := journal.positions.get(note)) is not None:
             if not self.skip_to_rerun(position):
@@ -159,23 +164,26 @@ class _OldExecution(Execution):
             self._loop.call_soon_threadsafe(self.stop, failure)
 
     async def settle(self, request: Request) -> pb.JournalEntry:
-        use = request.id
-        if (note := self.timed_out.get(use)) is not None:
+        entry_id = request.id
+        if (note := self.timed_out.get(entry_id)) is not None:
             # A handler that still has its limit expects a cancellation, and not a result.
-            has_timeout = request.has_timeout or use.kind == SLEEP
+            has_timeout = request.has_timeout or entry_id.kind == SLEEP
             if is_within_limit() or not (request.waiter.is_seen and has_timeout):
-                raise DepartureError(_TIME_LIMIT)
-            self.unread.take(use)
+                raise MismatchError(_TIME_LIMIT)
+            self.unread.take(entry_id)
             request.id = note
             noted = await super().settle(request)
-            failure = noted.failure if use.kind in {STEP, CALL} else None
+            failure = noted.failure if entry_id.kind in {STEP, CALL} else None
             return pb.JournalEntry(
-                kind=use.kind, name=use.name, occurrence=use.occurrence, failure=failure
+                kind=entry_id.kind,
+                name=entry_id.name,
+                occurrence=entry_id.occurrence,
+                failure=failure,
             )
-        bare, bracket, _ = use.name.partition("[")
-        is_new = use not in self._journal.positions and self.undoing is None
-        if bracket and is_new and any(one[:2] == (use.kind, bare) for one in self.unread):
-            raise DepartureError(_KEY_ADDED)
+        bare, bracket, _ = entry_id.name.partition("[")
+        is_new = entry_id not in self._journal.positions and self.undoing is None
+        if bracket and is_new and any(one[:2] == (entry_id.kind, bare) for one in self.unread):
+            raise MismatchError(_KEY_ADDED)
         return await super().settle(request)
 
     async def win(self, end: Request) -> None:
@@ -194,17 +202,17 @@ class _OldExecution(Execution):
     def _make_unread(self) -> Unread:
         return _Ahead(self._journal, has_codec=self._held.codec is not None)
 
-    def _departs(self) -> bool:
+    def _is_mismatch(self) -> bool:
         """Let a loop with keys come in another order, unless a patch lies ahead."""
         if not self.unread:
             return False
-        waiting = [use for use, one in self._waiting.items() if not one.result.done()]
+        waiting = [entry_id for entry_id, one in self._waiting.items() if not one.result.done()]
         return not (waiting and all(map(self._is_further_item, waiting)))
 
-    def _is_further_item(self, use: EntryId) -> bool:
-        bare, bracket, key = use.name.partition("[")
+    def _is_further_item(self, entry_id: EntryId) -> bool:
+        bare, bracket, key = entry_id.name.partition("[")
         known = (*self._journal.positions, *self._journal.open)
-        has_loop = any(x.kind == use.kind and x.name.startswith(bare + bracket) for x in known)
+        has_loop = any(x.kind == entry_id.kind and x.name.startswith(bare + bracket) for x in known)
         is_passed = any(
             one.name.startswith(PATCH_PREFIX) or one.name.endswith(bracket + key)
             for one in self.unread
@@ -292,7 +300,7 @@ class OldOperations(Operations):
         return False
 
     def note_undo(self, undo: Callable[..., object] | None) -> None:
-        """Note its variables. This format promises an undo the values of its own round."""
+        """Note the closure variables of an undo. In this format it must see their first values."""
         if isinstance(undo, FunctionType) and self._execution.undoing is not None:
             for name, cell in zip(undo.__code__.co_freevars, undo.__closure__ or (), strict=True):
                 if (value := _value_of(cell)) is not None:
@@ -322,16 +330,18 @@ class OldOperations(Operations):
         if named.name != named.bare:
             self._patches[named.name] = is_taken or is_deprecated
         if is_taken:
-            await execution.settle(Request(patch, waiter_of(named), execution.given, False, marker))
+            await execution.settle(
+                Request(patch, waiter_of(named), execution.received, False, marker)
+            )
         return is_taken or is_deprecated
 
     def _try_of(self, own: EntryId, tries: Tries, count: int) -> tuple[EntryId, bool]:
         positions, execution = self._journal.positions, self._execution
         if count == 1 and self._is_unmarked(own.shifted(-1)) and self._follows_pause(own):
-            raise DepartureError(_FEWER_ATTEMPTS)
+            raise MismatchError(_FEWER_ATTEMPTS)
         step = own
         while step in positions and _rerun_mark(position := positions[step]) in positions:
-            rerun = sequel_of(own.name, "rerun", position)
+            rerun = follow_up_of(own.name, "rerun", position)
             if execution.undoing is not None and rerun not in positions:
                 break  # Only the failure leads to the steps behind it.
             execution.skip_to_rerun(position)

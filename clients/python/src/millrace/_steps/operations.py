@@ -1,4 +1,8 @@
-"""The uses of one execution of a handler: see docs/reference/steps.md."""
+"""Implements `job.step`, `job.call` and the other operations for one execution in a worker.
+
+It asks the `Execution` for their journal entries, tries steps again, and decides what becomes of
+the handler's outcome. The rules are in docs/reference/steps.md.
+"""
 
 import asyncio
 import functools
@@ -10,11 +14,11 @@ from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import BACKOFF_HEADER, broker_header
 from millrace._steps import entries
 from millrace._steps.activity import Waiter
+from millrace._steps.base_operations import BaseOperations, label_of
 from millrace._steps.callers import inside_step
 from millrace._steps.calls import enqueue_for, has_same_inputs
 from millrace._steps.execution import Request
 from millrace._steps.groups import Group, is_unstarted
-from millrace._steps.limits import is_within_limit
 from millrace._steps.names import (
     CALL,
     DEPRECATED_PATCH,
@@ -25,16 +29,16 @@ from millrace._steps.names import (
     id_of,
 )
 from millrace._steps.refusal import (
-    DepartureError,
+    MismatchError,
     MisuseError,
     checked,
     is_final,
     is_unfit,
     stopped,
 )
+from millrace._steps.time_limits import is_within_limit
 from millrace._steps.tries import Tries, Try, step_of
 from millrace._steps.undoing import Undoable
-from millrace._steps.uses import Uses, label_of
 from millrace._time import milliseconds
 from millrace._worker.definition_check import defined_backoff
 from millrace._worker.failures import _rank, deciding, members
@@ -45,23 +49,23 @@ from millrace.errors import BpmnError, NonRetryableError, StepFailedError
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
+    from millrace._steps.base_operations import Named
     from millrace._steps.execution import Execution
     from millrace._steps.groups import Branch
     from millrace._steps.journal import Journal
-    from millrace._steps.uses import Named
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed
     from millrace.job import Job
     from millrace.jobs import NewJob
 
 _RACE_DEPTH_MAX = 16
-"""As many as the broker takes."""
+"""The most races inside one another that the broker accepts."""
 _CAUSES_MAX = 16
-"""Causes can form a cycle."""
+"""How far a chain of `__cause__` is followed. It can be a cycle."""
 _UNSEEN = (
     "It is in a task or thread of the handler's own, and parking would cut off whatever runs "
     "beside it. Use job.all or job.race in place of asyncio's gather, wait and task groups, and "
-    "the use's own timeout in place of asyncio.wait_for"
+    "its own timeout in place of asyncio.wait_for"
 )
 _IN_TRANSACTION = (
     "It is inside an open transaction of Django, which parking or a failure rolls back while the "
@@ -81,7 +85,7 @@ _WITHIN_LIMIT = (
 )
 
 
-class Operations(Uses):
+class Operations(BaseOperations):
     """The step machine of one attempt."""
 
     def __init__(
@@ -96,7 +100,7 @@ class Operations(Uses):
         self._raised: dict[EntryId, BaseException] = {}
         """What the code of failed tries has raised in this execution."""
         self._failures: dict[BaseException, EntryId] = {}
-        """The entries of the errors that the handler has got."""
+        """For each error that the handler has received, the entry that it came from."""
 
     @property
     def is_past_journal(self) -> bool:
@@ -104,7 +108,7 @@ class Operations(Uses):
         return self._execution.is_past_journal
 
     def admits_checkpoint(self) -> bool:
-        """Return whether it is to be saved. One of a running step is that step's own position."""
+        """Return whether a checkpoint is saved: before any operation, or in a lone step."""
         in_step = self._journal.lone_step is not None
         self._journal.has_step_checkpoint |= in_step
         if in_step or not self._counts:
@@ -158,10 +162,10 @@ class Operations(Uses):
         return None
 
     def _refusal(self, error: BaseException | None) -> Failed | None:
-        """Return why the handler's own outcome does not count."""
+        """Return the failure that replaces the handler's outcome after a mistake, if any."""
         unread, interrupted = self._execution.unread, self._execution.activity.interrupted
         if unread and not is_unfit(error):
-            # Such an error may pass, so it uses an attempt.
+            # An ordinary error may be transient, so it only uses an attempt.
             is_bug = error is not None and not isinstance(deciding(error), BpmnError)
             if is_bug and not (is_final(error) or unread.patch or self._rules.only_checks):
                 self._journal.is_unread = True
@@ -174,9 +178,9 @@ class Operations(Uses):
         return stopped("the result", problem) if problem else None
 
     def _forgotten(self) -> str | None:
-        """Name a use that nobody has awaited when the handler returns."""
+        """Name an operation that nobody has awaited when the handler returns."""
         made = list(self._unstarted.values())
-        labels = [label_of(kind, name) for kind, name, use in made if is_unstarted(use)]
+        labels = [label_of(kind, name) for kind, name, one in made if is_unstarted(one)]
         # What was made since the handler was last idle has lost no race.
         labels += [one.waiter.label for one in self._execution.latest if not one.result.done()]
         if not labels:
@@ -192,13 +196,13 @@ class Operations(Uses):
             raise MisuseError(_INTERRUPTED.format(interrupted))
 
     async def _refuse(self, named: Named, error: MisuseError, *, is_nested: bool) -> NoReturn:
-        failure, is_departure = stopped(named.label, error), isinstance(error, DepartureError)
+        failure, is_mismatch = stopped(named.label, error), isinstance(error, MismatchError)
         await self._execution.refuse(
-            waiter_of(named), failure, is_unfit=is_departure, is_nested=is_nested
+            waiter_of(named), failure, is_unfit=is_mismatch, is_nested=is_nested
         )
 
     def _outcome_of(self, name: str, entry: pb.JournalEntry) -> Any:
-        with checked(DepartureError):
+        with checked(MismatchError):
             return super()._outcome_of(name, entry)
 
     def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
@@ -224,7 +228,7 @@ class Operations(Uses):
                 "may take it. Only job.race withdraws a wait"
             )
         entry_id = self._number(named.name, entry)
-        request = Request(entry_id, waiter, self._execution.given, named.branch.is_plain, entry)
+        request = Request(entry_id, waiter, self._execution.received, named.branch.is_plain, entry)
         timed = (entry.wait, entry.receive, entry.call)
         request.has_timeout = any(one.HasField("timeout_ms") for one in timed)
         try:
@@ -273,13 +277,17 @@ class Operations(Uses):
         return self._patches[name]
 
     async def _step(self, named: Named, *given: Any) -> Any:
-        """Try a step. The journal says if a try is followed by another, whatever `attempts` are."""
+        """Try a step until it succeeds or fails for good.
+
+        For a recorded try the journal says whether another follows, so a change of `attempts` in
+        the code does not change a replay.
+        """
         with checked():
             tries = Tries(*given)
         if named.caller.is_in_transaction:
             raise MisuseError(_IN_TRANSACTION)
         execution, waiter, undo = self._execution, waiter_of(named), tries.undo
-        own, began_after = self._next(STEP, named.name), execution.given
+        own, began_after = self._next(STEP, named.name), execution.received
         self._check_unique(own)
         key = f"{self._job.id}:{named.name}:{own.occurrence}"
         for count in itertools.count(1):
@@ -357,8 +365,9 @@ class Operations(Uses):
         if is_race:
             if sum(one.race is not None for one in named.branch.chain()) >= _RACE_DEPTH_MAX:
                 raise MisuseError(f"Expected at most {_RACE_DEPTH_MAX} races inside one another")
-            # Unlike a count of all races, its place stays when the code before it changes.
-            place = f"millrace:race:{self._execution.given}"
+            # A race is named by its position in the journal. Unlike a count of all races, that
+            # stays the same when earlier code changes.
+            place = f"millrace:race:{self._execution.received}"
             race = f"{place}.{self._next(STEP, place).occurrence}"
         group = Group(operands, _GroupWatcher(self._execution, waiter))
         return await group.run(named.branch, race, plain, is_seen=waiter.is_seen)
@@ -368,12 +377,12 @@ class _GroupWatcher:
     """Lets the journal decide a race."""
 
     def __init__(self, execution: Execution, waiter: Waiter) -> None:
-        self._execution, self._waiter, self._began_after = execution, waiter, execution.given
+        self._execution, self._waiter, self._began_after = execution, waiter, execution.received
         self._is_in_order = True
         self.decided = execution.drop_losers
 
     async def started(self, branch: Branch, *, is_thread: bool) -> None:
-        """Start threads one by one, so that their uses have an order, until one is slow."""
+        """Start threads one by one, so that their operations are ordered, until one is slow."""
         waits = is_thread and self._is_in_order
         self._is_in_order &= await self._execution.activity.watch(branch, is_thread=waits)
 
@@ -391,7 +400,7 @@ class _GroupWatcher:
 
 
 def waiter_of(named: Named) -> Waiter:
-    """Return who waits in a use."""
+    """Return who waits in an operation."""
     return Waiter(named.branch, named.caller.identity, named.label)
 
 

@@ -1,4 +1,8 @@
-"""Ends an execution whose handler must not go on, and keeps such an end from undoing the run."""
+"""The errors and outcomes with which the worker itself ends an execution of a handler.
+
+They follow a mistake of the handler, or code that does not match its journal. They neither end nor
+undo the run, so that a bad release does no lasting harm.
+"""
 
 import contextlib
 from typing import TYPE_CHECKING
@@ -15,11 +19,11 @@ INCIDENT = -1
 
 
 class MisuseError(Exception):
-    """A use that cannot be. It ends in an incident, which undoes nothing."""
+    """An invalid operation. It ends in an incident, which undoes nothing."""
 
 
-class DepartureError(MisuseError):
-    """A use that does not fit the journal. Another worker's may."""
+class MismatchError(MisuseError):
+    """An operation that does not match the journal. The run is left to a worker with other code."""
 
 
 @contextlib.contextmanager
@@ -32,7 +36,7 @@ def checked(kind: type[MisuseError] = MisuseError) -> Iterator[None]:
 
 
 def stopped(what: object, problem: object) -> Failed:
-    """Return the outcome of a refusal. The handler would take an error for one of its step."""
+    """Return the incident for a refusal. The handler gets no error, which it might catch."""
     return Failed(f"The worker refused {what}. {problem}", retries=INCIDENT)
 
 

@@ -1,4 +1,4 @@
-"""How the handler of one task is held to its journal."""
+"""The settings of the step machine that all jobs of one task share."""
 
 import math
 from dataclasses import dataclass, field
@@ -10,14 +10,14 @@ if TYPE_CHECKING:
 
 @dataclass(eq=False)
 class StepRules:
-    """All jobs of a task share them."""
+    """The settings of one task, and the warnings that it has had."""
 
     timeout: float = math.inf
     """Of the task, in seconds."""
     replays_each_step: bool = False
-    """For `run_handler`."""
+    """For `run_handler`: the handler is replayed between any two steps."""
     only_checks: bool = False
-    """For `check_replay`: no use begins."""
+    """For `check_replay`: the handler only follows its journal, and nothing new starts."""
     _warned: set[str] = field(default_factory=set)
 
     def warn_once(self, job: Job[Any], code: str, message: str) -> None:

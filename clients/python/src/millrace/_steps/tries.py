@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.callers import LoopCaller
 from millrace._steps.entries import failed_step, value_text
-from millrace._steps.refusal import DepartureError, MisuseError, is_unfit
+from millrace._steps.refusal import MismatchError, MisuseError, is_unfit
 from millrace._time import Duration, backoff_ms, checked_ms, seconds
 from millrace._worker.abandoned import give_up
 from millrace._worker.failures import deciding
@@ -107,7 +107,7 @@ def step_of(
         raise MisuseError(problem.reason) from None
     except RetryableError as problem:
         error = problem
-    raise DepartureError(error)
+    raise MismatchError(error)
 
 
 def argument_count(undo: Callable[..., object]) -> int:

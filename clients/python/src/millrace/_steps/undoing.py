@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._steps.callers import LoopCaller, inside_step
 from millrace._steps.entries import asked_pause_ms, ends_tries, failed_step, retry_mark_of
-from millrace._steps.names import UNDONE, id_of, is_of_handler, sequel_of
+from millrace._steps.names import UNDONE, follow_up_of, id_of, is_of_handler
 from millrace._steps.refusal import stopped
 from millrace._steps.tries import Try, argument_count, as_by
 from millrace._worker.outcome import Failed, GivenBack, Postponed, of_error, text_of
@@ -66,7 +66,7 @@ class Undoing:
             for position, entry in enumerate(journal.settled)
             if entry.has_undo
             and is_of_handler(id_of(entry))
-            and sequel_of(entry.name, "undo", position) not in journal.positions
+            and follow_up_of(entry.name, "undo", position) not in journal.positions
         }
         self._supplied: dict[int, Undoable] = {}
 
@@ -123,7 +123,7 @@ class Undoing:
         journal, undos = self._journal, list[_Undo]()
         for position, source in sorted(self._supplied.items()):
             entry = journal.settled[position]
-            name, record = entry.name, sequel_of(entry.name, "undo", position)
+            name, record = entry.name, follow_up_of(entry.name, "undo", position)
             if source.input_of is None:
                 undos.append(_Undo(source, name, source.key, record, entry))
                 continue
@@ -136,7 +136,7 @@ class Undoing:
             for index, child in enumerate(children):
                 if is_fan_out:
                     name = f"{entry.name}#{index}"
-                    record = sequel_of(entry.name, f"undo {index}", position)
+                    record = follow_up_of(entry.name, f"undo {index}", position)
                 if not child.HasField("failure"):
                     key = f"{source.key}:{entry.name}#{index}:{entry.occurrence}"
                     undos.append(_Undo(source, name, key, record, child, index))
@@ -162,7 +162,7 @@ class Undoing:
             failure = as_by(error, message)
             failure.__cause__ = error
             return of_error(failure, held.wire.retries, held.backoff)
-        await self._write(one.entry(sequel_of(names[0], "undo failed", len(settled)), ended))
+        await self._write(one.entry(follow_up_of(names[0], "undo failed", len(settled)), ended))
         if self._journal.refusal is not None or not is_retried:
             return self._journal.refusal or Failed(message, cause=error)
         return Postponed(held.wire.retries, max(tries.pause_ms(count), asked_pause_ms(error)))

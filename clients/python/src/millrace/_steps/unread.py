@@ -1,4 +1,7 @@
-"""The entries that a handler has not asked for. While there is one, it does not fit the journal."""
+"""The entries of a journal that the replayed handler has not asked for yet.
+
+While there is one, nothing new may start: the code may differ from that which wrote the journal.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -19,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class Unread:
-    """It is true while it has an entry."""
+    """An ordered set of such entries. It is truthy while it has one."""
 
     def __init__(self) -> None:
         self._entries: dict[EntryId, None] = {}

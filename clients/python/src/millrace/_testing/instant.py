@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from millrace._loops import process
 from millrace._numbers import read_exactly
+from millrace._steps.base_operations import BaseOperations
 from millrace._steps.callers import inside_step
 from millrace._steps.entries import retry_mark_of, settled_of
 from millrace._steps.groups import Group
 from millrace._steps.names import STEP
 from millrace._steps.refusal import checked, stopped
 from millrace._steps.tries import Tries, Try, step_of
-from millrace._steps.uses import Uses
 from millrace._testing.answers import end_ms, missing_answer, unanswered
 from millrace.errors import NonRetryableError
 
@@ -20,16 +20,16 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
+    from millrace._steps.base_operations import Named
     from millrace._steps.callers import Ended
     from millrace._steps.groups import Branch
     from millrace._steps.refusal import MisuseError
-    from millrace._steps.uses import Named
     from millrace._testing.answers import Answers
     from millrace.job import Job
     from millrace.jobs import NewJob
 
 
-class InstantUses(Uses):
+class InstantOperations(BaseOperations):
     """Steps run, sleeps take no time, and the test answers waits and calls."""
 
     def __init__(self, job: Job[Any], answers: Answers) -> None:

@@ -25,8 +25,8 @@ from millrace.job import Job
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from millrace._steps.base_operations import BaseOperations
     from millrace._steps.operations import Operations
-    from millrace._steps.uses import Uses
     from millrace._worker.held import HeldJob
     from millrace.job import LostReason
 
@@ -111,7 +111,7 @@ class Attempt:
         is_final = isinstance(outcome, Failed) and outcome.retries == 0
         return held.lost in {"closing", "ended"} and not is_final
 
-    def uses(self, job: Job[Any]) -> Uses:
+    def operations(self, job: Job[Any]) -> BaseOperations:
         """Return the durable steps of this run. Any thread may call this."""
         with _first_use:
             if self._steps is None:
@@ -209,7 +209,7 @@ class Attempt:
             and self._reason is None
             and JOURNAL_HEADER in job._wire.customHeaders
         ):
-            self.uses(job)
+            self.operations(job)
         return self._steps
 
     async def _in_task(self, call: Callable[..., Any], *arguments: object) -> Any:

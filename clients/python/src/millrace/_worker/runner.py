@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_headers, load_variables
 from millrace._standard_form import for_run
-from millrace._steps.last_word import last_word, spare
+from millrace._steps.failure_outcome import outcome_of_failure, require_incident
 from millrace._time import Backoff
 from millrace._unopened import MEMBER, without_envelopes
 from millrace._worker import checkpoints
@@ -306,7 +306,7 @@ class Runner:
             if journal.outcome is not None and held.lost == "closing" and not journal.is_parked:
                 outcome = redacted(journal.outcome, held.codec)
         if isinstance(outcome, Failed) and not held.is_parked:
-            outcome = await last_word(held, outcome)
+            outcome = await outcome_of_failure(held, outcome)
         if held.is_parked:
             held.phase, held.outcome = Phase.REPORTING, GivenBack()
             return self._finish(held)
@@ -401,7 +401,7 @@ class Runner:
                 refusal = without_variables(held.outcome, failure.reason)
                 if refusal is None:
                     return self._finish(held, "refused", failure.reason)
-                spare(held, refusal)
+                require_incident(held, refusal)
                 held.outcome = refusal
                 held.job_type.failures.log(held.wire, refusal)
                 failure = None

@@ -1,4 +1,4 @@
-//! Runs operands side by side, so that the machine knows which uses belong together, and which have lost.
+//! Runs operands side by side, so that the machine knows which operations belong together, and which have lost.
 
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
@@ -7,9 +7,9 @@ use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
 use super::names::entry_of;
+use super::operation::Operation;
 use super::replay::{Replay, new_step};
 use super::requests::{Origin, Stage};
-use super::uses::Use;
 use crate::contract::millrace::v1::{self as wire, EntryKind};
 use crate::{Job, JobError};
 
@@ -70,7 +70,7 @@ impl Branch {
         (!names.is_empty()).then_some(wire::Race { names, decides })
     }
 
-    /// Notes a use in this branch. Returns whether it decides the race.
+    /// Notes an operation in this branch. Returns whether it decides the race.
     pub(super) fn admit(&self) -> Result<bool, &'static str> {
         if self.path().skip(1).any(|outer| outer.is_plain) || (self.is_plain && self.is_used.swap(true, Ordering::Relaxed)) {
             return Err("expected one step, sleep, wait or call in Race::operation, but it has more. Use Race::branch");
@@ -166,7 +166,7 @@ impl<T> Job<T> {
     where
         Fut: Future<Output = Result<V, JobError>>,
     {
-        let (call, operands): (_, Vec<_>) = (Use::new(self, "all".to_owned()), operands.into_iter().collect());
+        let (call, operands): (_, Vec<_>) = (Operation::new(self, "all".to_owned()), operands.into_iter().collect());
         async move {
             let call = call.polled();
             let (replay, group) = (call.replay.as_deref(), Arc::default());
@@ -209,7 +209,7 @@ impl<T> Job<T> {
     /// # }
     /// ```
     pub fn race<'a, V>(&self) -> Race<'a, V> {
-        Race { call: Use::new(self, "race".to_owned()), operands: Vec::new(), detach: None }
+        Race { call: Operation::new(self, "race".to_owned()), operands: Vec::new(), detach: None }
     }
 }
 
@@ -234,7 +234,7 @@ type Operand<'a, V> = Pin<Box<dyn Future<Output = Result<V, JobError>> + Send + 
 /// [detached](Self::detached).
 #[must_use = "a race does nothing before it is awaited"]
 pub struct Race<'a, V> {
-    call: Use,
+    call: Operation,
     operands: Vec<(String, bool, Operand<'a, V>)>,
     /// It exists only if the operands borrow nothing.
     detach: Option<fn(Operand<'a, ()>) -> Operand<'static, ()>>,

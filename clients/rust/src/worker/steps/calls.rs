@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use tonic::Code;
 
 use super::call_options::CallOptions;
+use super::operation::{Operation, opening};
 use super::options::{Step, Tries};
 use super::undo::{Undo, UndoCode, child_undo};
-use super::uses::{Use, opening};
 use crate::client::object_text;
 use crate::contract::millrace::v1::new_entry::Kind;
 use crate::contract::millrace::v1::{CallEntry, EntryKind, call_entry};
@@ -42,7 +42,7 @@ impl<T> Job<T> {
         job: NewJob<Out>,
         options: CallOptions,
     ) -> impl Future<Output = Result<Out, JobError>> {
-        Use::new(self, name.into()).call(self.call_entry(job, options), None)
+        Operation::new(self, name.into()).call(self.call_entry(job, options), None)
     }
 
     /// Like [`call_with`](Self::call_with), with code that takes back the completed job when this run is canceled or fails for good.
@@ -61,7 +61,7 @@ impl<T> Job<T> {
     {
         let mut code = Some(child_undo(self.coding(), undo));
         let undo = self.undo_of_call(move |_| code.take().expect("a call has one child"));
-        Use::new(self, name.into()).call(self.call_entry(job, options.with_undo()), Some(undo))
+        Operation::new(self, name.into()).call(self.call_entry(job, options.with_undo()), Some(undo))
     }
 
     fn call_entry<Out>(&self, job: NewJob<Out>, options: CallOptions) -> Result<CallEntry, String> {
@@ -83,7 +83,8 @@ impl<T> Job<T> {
         variables: impl Serialize,
     ) -> impl Future<Output = Result<Out, JobError>> {
         let target = Some(call_entry::Target::ProcessId(process_id.into()));
-        Use::new(self, name.into()).call(object_text(&variables).map(|variables| CallEntry { target, variables, ..Default::default() }), None)
+        Operation::new(self, name.into())
+            .call(object_text(&variables).map(|variables| CallEntry { target, variables, ..Default::default() }), None)
     }
 
     /// Starts a job that outlives this one, and does not wait for it. It is a step around [`Client::enqueue`](crate::Client::enqueue),
@@ -126,7 +127,7 @@ impl<T> Job<T> {
     }
 }
 
-impl Use {
+impl Operation {
     async fn call<V: DeserializeOwned>(mut self, call: Result<CallEntry, String>, mut undo: Option<Undo>) -> Result<V, JobError> {
         self.note_polled();
         let call = self.accepted(call.map(|call| opening(Kind::Call(call)))).await;

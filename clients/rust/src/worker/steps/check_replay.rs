@@ -21,7 +21,7 @@ use crate::{Client, Error, Job, JobError, RunInfo, Signal, StopReason, Task, Wor
 /// Longest time for the replay of one run.
 const RUN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long a handler that awaits something else beside its uses gets to ask for an unread entry.
+/// How long a handler that awaits something else beside its operations gets to ask for an unread entry.
 const UNREAD_TIME: Duration = Duration::from_secs(20);
 
 /// What [`Worker::check_replay`] has found.
@@ -142,7 +142,7 @@ async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetR
         let idle =
             Idle { since: handler.idle_since, time: if handler.is_at_rest() { Duration::ZERO } else { UNREAD_TIME }, is_draining: false };
         match replay.with(|run, journal| run.advance(journal, &idle)) {
-            Action::Wake(uses) => handler.wake(uses),
+            Action::Wake(awaited) => handler.wake(awaited),
             Action::Wait(until) => replay.wait(until).await,
             Action::ReadOutcomes(number, fan_out) => {
                 replay.read_outcomes(number, fan_out, |offset| client.outcomes_page(found.job_key, fan_out.number, offset)).await?;

@@ -1,4 +1,5 @@
-//! Runs a handler, and does what its step machine asks for whenever it is idle.
+//! Polls a handler, and whenever it is idle, carries out the action that its step machine chooses: waking operations, writing to the
+//! journal, parking the job or giving it back.
 
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
@@ -28,14 +29,14 @@ pub(in crate::worker) fn expect_replay(job: &Job<String>) -> bool {
     job.claim.as_ref().filter(|claim| claim.journal.get().is_some()).and_then(|claim| Replay::of(Some(claim), &job.signal)).is_some()
 }
 
-/// Runs a handler. Unless it is replayed, it is only polled until its first use.
+/// Runs a handler. Unless it is replayed, it is only polled until its first operation.
 pub(in crate::worker) async fn drive(mut work: Contained, claim: Option<&Arc<Claim>>, signal: &Signal, is_replay: bool) -> Outcome {
     let scope = Scope::Handler(signal.identity());
-    let until_first_use = poll_fn(|context| match scope.enter(|| Pin::new(&mut work).poll(context)) {
+    let until_first_operation = poll_fn(|context| match scope.enter(|| Pin::new(&mut work).poll(context)) {
         Poll::Pending if signal.replay().get().is_none() => Poll::Pending,
         polled => Poll::Ready(polled),
     });
-    let polled = if is_replay { Poll::Pending } else { until_first_use.await };
+    let polled = if is_replay { Poll::Pending } else { until_first_operation.await };
     let (Some(replay), Some(claim)) = (signal.replay().get(), claim) else {
         return if let Poll::Ready(result) = polled { result } else { work.await };
     };
@@ -112,7 +113,7 @@ impl Driver<'_> {
         loop {
             self.replay.decode_entries().await.map_err(|error| self.unreadable(&error))?;
             if has_lent_slot && self.replay.is_woken() {
-                // A replay would begin its timers anew, so it waits longer than one that has stayed for an entry.
+                // The handler has gone on by itself. A replay would begin its timers anew, so it waits longer for a slot than after a stay.
                 if !self.session.take_seat_within(self.claim, IDLE_TIME).await {
                     return self.give_back().await;
                 }
@@ -126,8 +127,8 @@ impl Driver<'_> {
             let action = self.advance(&idle)?;
             self.log_warnings();
             match action {
-                Action::Wake(uses) => {
-                    handler.wake(uses);
+                Action::Wake(awaited) => {
+                    handler.wake(awaited);
                     self.check_lease().await;
                 }
                 Action::Write(write) if write.parks_after.is_some() => self.park(write, &idle).await,
@@ -224,7 +225,7 @@ impl Driver<'_> {
 }
 
 impl Run {
-    /// True once, when only a message can wake the job, at the first wait of a name.
+    /// Whether to log that only a message can wake the job. It is true once, at the first wait of a name.
     fn explains_wait(&mut self) -> bool {
         let requests = || self.requests.values();
         let is_due = requests().all(Request::needs_message) && requests().any(|request| request.id.2 == 1);
@@ -242,7 +243,7 @@ impl Run {
             return Err(JobError::stopped(&stop.problem));
         }
         if is_done {
-            // They have lost a race, and matter only if the run is being canceled.
+            // Unsent results belong to losers of a race. Only those with an undo still matter, in case the run is being canceled.
             self.unsent.retain(|entry| matches!(&entry.kind, Some(Kind::Step(step)) if step.has_undo()));
         }
         result

@@ -1,4 +1,6 @@
-//! One call of a handler over its journal: docs/reference/steps.md, "Rules".
+//! Compares one call of a handler with its journal. The handler must ask for every recorded entry before anything new begins, since
+//! otherwise its code differs from that which wrote the journal. This also answers patches, and refuses a wait whose message an abandoned
+//! one could take. The rules are in docs/reference/steps.md, "Rules".
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -29,13 +31,13 @@ pub(super) struct Execution {
     seen: usize,
     /// The answers, by the names of their markers.
     patches: HashMap<String, bool>,
-    /// Patches without a true marker, with its value. They are answered when the handler is idle, so that the order in
-    /// which it polls its branches does not matter.
+    /// Patches that the journal has not recorded as true, each with the value to record. They are answered when the handler is idle, so
+    /// that the order in which it polls its branches does not matter.
     unanswered: Vec<(String, &'static str, Awaited)>,
-    /// The pending waits that were never beside another use, by the numbers of their requests.
+    /// The pending waits that were never beside another operation, by the numbers of their requests.
     lone_waits: BTreeMap<u64, (Vec<String>, Option<Arc<Branch>>)>,
     /// The messages that an abandoned wait may take.
-    doubtful: BTreeSet<String>,
+    maybe_abandoned: BTreeSet<String>,
 }
 
 /// The messages that an entry can take.
@@ -81,7 +83,7 @@ impl Execution {
     }
 
     /// Says what the handler has not asked for, and what to do about it.
-    fn misfit(&self, journal: &Entries) -> Option<String> {
+    fn mismatch(&self, journal: &Entries) -> Option<String> {
         let (kind, name, _) = self.unread.iter().min_by_key(|id| journal.position(id).unwrap_or(usize::MAX))?;
         if name.starts_with(SEALED) {
             return Some("the worker refused the run: its journal is sealed, and only a codec can read it. Give the client one".to_owned());
@@ -118,19 +120,20 @@ impl Run {
         if (self.execution.take(id) || journal.position(id).is_some()) && matches!(stage, Stage::Unsent(_)) {
             *stage = Stage::Open;
         }
-        // `join!` and `select!` look alike. After a race, the wait that has lost would take a message that nobody reads.
+        // The worker cannot tell `join!` from `select!`, after which the losing wait stays open and would take a message that nobody reads.
+        // So it suspects each wait that was pending beside another operation outside of `all` and `race`.
         let is_beside = |other: Option<&Arc<Branch>>| !other.is_some_and(|other| other.has_lost()) && !are_in_one_group(branch, other);
         let is_pending = |other: &Request| !matches!(other.stage, Stage::Taken) && is_beside(other.branch());
-        let is_doubtful = !messages.is_empty() && self.any(is_pending);
-        let Execution { lone_waits, doubtful, .. } = &mut self.execution;
+        let may_be_abandoned = !messages.is_empty() && self.any(is_pending);
+        let Execution { lone_waits, maybe_abandoned, .. } = &mut self.execution;
         lone_waits.retain(|_, (messages, other)| {
             let is_lone = !is_beside(other.as_ref());
             if !is_lone {
-                doubtful.extend(messages.drain(..));
+                maybe_abandoned.extend(messages.drain(..));
             }
             is_lone
         });
-        let missed = if is_restart { doubtful.first() } else { messages.iter().find(|message| doubtful.contains(*message)) };
+        let missed = if is_restart { maybe_abandoned.first() } else { messages.iter().find(|message| maybe_abandoned.contains(*message)) };
         if let Some(missed) = missed {
             let problem = format!("the message {missed} was awaited beside another operation, so an abandoned wait may take it");
             let problem = format!("{}: {problem}. Use job.race or job.all for the two", label_of(id.0, &id.1));
@@ -138,14 +141,14 @@ impl Run {
                 Some(old) => old.tolerate(problem),
                 None => self.stop(format!("the worker refused {problem}"), false),
             }
-        } else if is_doubtful {
-            doubtful.extend(messages);
+        } else if may_be_abandoned {
+            maybe_abandoned.extend(messages);
         } else if !messages.is_empty() {
             lone_waits.insert(number, (messages, branch.cloned()));
         }
     }
 
-    /// The handler has its entry, or has dropped the use. The broker withdraws only the losers of `race`.
+    /// The handler has its entry, or has dropped the operation. The broker withdraws only the losers of `race`.
     pub(super) fn note_withdrawn(&mut self, journal: &mut Entries, number: u64, request: &Request) {
         let is_withdrawn = request.branch().is_some_and(|branch| branch.is_withdrawn());
         if is_withdrawn && !request.has_undo {
@@ -154,7 +157,7 @@ impl Run {
         if let Some((messages, _)) = self.execution.lone_waits.remove(&number)
             && !(matches!(request.stage, Stage::Taken) || is_withdrawn)
         {
-            self.execution.doubtful.extend(messages);
+            self.execution.maybe_abandoned.extend(messages);
         }
         if request.has_undo && request.is_running() {
             self.warnings.insert(("worker-step-dropped", format!("check {}: {DROPPED}", label_of(request.id.0, &request.id.1))));
@@ -162,7 +165,7 @@ impl Run {
     }
 
     fn answer_patches(&mut self, journal: &Entries) -> Option<Action> {
-        // A step of the old way may have run without an entry.
+        // After an interruption, a step of the old code may have run without leaving an entry, so the run stays with the old code.
         let may_have_passed = self.rules.is_interrupted && self.given <= self.replayed;
         let is_at_end = !self.execution.has_unread() && !journal.is_undoing;
         let mut woken = Vec::new();
@@ -196,7 +199,8 @@ impl Run {
         if !aborted.is_empty() {
             return Some(Action::Wake(aborted));
         }
-        // `all` and `race` return when such a step has ended. In a replay they return at once, so no result may come before.
+        // `all` and `race` wait for a losing step that still runs. In a replay they return at once, so for the same order no other result
+        // may be given before that step has ended.
         if self.any(|step| {
             step.is_running() && step.has_lost() && !step.branch().is_some_and(|branch| branch.is_detached()) && self.is_polled(step)
         }) {
@@ -204,12 +208,12 @@ impl Run {
         }
         self.forget_past_drops();
         let Some(next) = self.first_settled(journal) else { return self.await_drops(journal, idle) };
-        // What follows the last entry may never have run, and need not be in a step.
+        // `check_replay` stops here. The code behind the last entry may never have run, and may have effects outside of steps.
         let is_last = next.0 + 1 == self.replayed && journal.open.is_empty() && !self.execution.has_unread();
         Some(if self.rules.is_dry && is_last { Action::Finish } else { self.hand_over_settled(journal, next) })
     }
 
-    /// `None` if the run ends instead.
+    /// The next action of a run that is neither ending nor being undone. `None` if it begins to end instead.
     pub(super) fn go_on(&mut self, journal: &mut Entries, idle: &Idle) -> Option<Action> {
         if journal.is_writing {
             return Some(Action::Wait(None));
@@ -220,8 +224,8 @@ impl Run {
         if self.stopped.is_some() {
             return None;
         }
-        if let Some(problem) = self.execution.misfit(journal).filter(|_| !self.only_adds_rounds(journal)) {
-            // A handler that waits for nothing of ours is busy with its own code, and has the time limits of its task.
+        if let Some(problem) = self.execution.mismatch(journal).filter(|_| !self.only_adds_rounds(journal)) {
+            // A handler that waits for no entry is busy with its own code, which only the timeout of its task limits.
             let stuck_at = (!self.requests.is_empty()).then(|| idle.since + idle.time);
             if stuck_at.is_none_or(|at| Instant::now() < at) {
                 return Some(Action::Wait(stuck_at));
@@ -246,9 +250,9 @@ impl Run {
 
     /// What becomes of the job when its handler has ended so, unless the run is stopped.
     pub(super) fn ended(&mut self, journal: &Entries, result: Result<String, JobError>) -> Result<String, JobError> {
-        if let Some(problem) = self.execution.misfit(journal) {
+        if let Some(problem) = self.execution.mismatch(journal) {
             let error = result.as_ref().err();
-            // An error that may pass uses an attempt.
+            // An error that may be transient only uses an attempt.
             if !error.is_some_and(JobError::may_pass) || self.execution.unread_patch().is_some() {
                 self.stop(error.map_or(problem.clone(), |error| format!("{problem}. The handler has failed: {error}")), true);
             }

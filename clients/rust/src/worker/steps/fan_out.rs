@@ -13,10 +13,10 @@ use super::call_options::CallOptions;
 use super::digest::digest_of;
 use super::journal::{PART_BYTES_MAX, WRITE_TIMEOUT, is_refusal};
 use super::names::entry_of;
+use super::operation::{Operation, decode};
 use super::options::Step;
 use super::replay::Replay;
 use super::undo::{Undo, child_undo};
-use super::uses::{Use, decode};
 use crate::client::{READ_OUTCOMES, as_object, object_text};
 use crate::contract::millrace::v1::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
 use crate::json::serde_text_of;
@@ -47,7 +47,7 @@ impl<T> Job<T> {
         options: CallOptions,
     ) -> impl Future<Output = Vec<Result<Out, JobError>>> {
         let (all, old_digest) = self.fan_out_entry(job, &inputs.into_iter().collect::<Vec<_>>(), options);
-        Use::new(self, name.into()).call_all(all, old_digest, None)
+        Operation::new(self, name.into()).call_all(all, old_digest, None)
     }
 
     /// Like [`call_all`](Self::call_all), with code that takes back each completed job when this run is canceled or fails for good,
@@ -74,7 +74,7 @@ impl<T> Job<T> {
             let (undo, input) = (undo.clone(), inputs[index].clone());
             child_undo(coding.clone(), move |result, step| undo(input, result, step))
         });
-        Use::new(self, name.into()).call_all(all, old_digest, Some(undo))
+        Operation::new(self, name.into()).call_all(all, old_digest, Some(undo))
     }
 
     /// Also returns the digest that an old journal may have for these inputs.
@@ -104,7 +104,7 @@ impl<T> Job<T> {
     }
 }
 
-impl Use {
+impl Operation {
     async fn call_all<V: DeserializeOwned>(
         mut self,
         all: Result<CallAllEntry, String>,

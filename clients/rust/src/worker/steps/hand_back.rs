@@ -1,4 +1,5 @@
-//! Keeps a bad release from ending or undoing a run: the run is left to another worker, or gets an incident.
+//! Keeps a bad release from ending or undoing a run. If this worker's code or codec does not match the journal, the run is handed back to
+//! the broker for another worker. An error that may be a bug raises an incident.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use crate::worker::session::Session;
 use crate::{JobError, StopReason};
 
 impl Claim {
-    /// The lease token for a command that ends the attempt.
+    /// The lease token for a command that ends the attempt. A suffix tells the broker that a step has run which has no entry.
     pub(in crate::worker) fn last_token(&self, token: String) -> String {
         if self.journal.get().is_some_and(|journal| !journal.lock().unrecorded.is_empty()) { token + "+interrupted" } else { token }
     }

@@ -1,4 +1,6 @@
-//! The journal of one job in hand: the entries that have settled, and the writes that add more. All its attempts share it.
+//! The worker's copy of the journal of one job, and the calls that write to it. A journal is the broker's record of a handler's steps,
+//! sleeps, waits and calls. An entry is open until its result is known, and then settled. All attempts within one delivery of the job share
+//! the copy.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::atomic::Ordering::Relaxed;
@@ -45,7 +47,7 @@ pub(super) const PART_BYTES_MAX: usize = 1_000_000;
 const RESUME_TIMEOUT: Duration = Duration::from_secs(600);
 /// The broker accepts no longer park delay.
 const PARK_DELAY_MAX: Duration = Duration::from_secs(3_600);
-/// Added to twice the time for which a handler was idle.
+/// After a job was parked too early, its park delay becomes twice the time for which the handler was idle, plus this.
 const PARK_MARGIN: Duration = Duration::from_millis(100);
 /// After UNIMPLEMENTED, steps are refused for so long without running. Zeebe 8.10 has lease tokens, but no journal.
 const UNSUPPORTED_FOR: Duration = Duration::from_secs(60);
@@ -62,7 +64,7 @@ pub(in crate::worker) struct Journal {
 
 #[derive(Default)]
 pub(super) struct Entries {
-    /// The headers of the latest delivery, until a use needs them.
+    /// The headers of the latest delivery, until an operation needs them.
     headers: Option<String>,
     /// In the order in which they have settled.
     pub(super) settled: Vec<JournalEntry>,
@@ -130,7 +132,7 @@ impl Replay {
             let plain = self.coding.decode_entry(entry).await?;
             let mut journal = self.journal.lock();
             if journal.decoded == position {
-                // Two workers can write one step under two aliases. The first counts.
+                // A codec gives a sealed name a random alias, so two workers can write one step under two aliases. The first counts.
                 journal.positions.entry(id_of(&plain)).or_insert(position);
                 (journal.settled[position], journal.decoded) = (plain, position + 1);
             }
@@ -138,7 +140,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Also reads the names of the open entries, which settled ones hold.
+    /// Decodes all entries of a delivery. Open ones come last, because the codec keeps their sealed names in settled ones.
     pub(super) async fn decode_past(&self) -> Result<(), Error> {
         self.decode_entries().await?;
         let mut open = self.journal.lock().open.clone();
@@ -155,7 +157,7 @@ impl Entries {
         self.positions.get(id).copied()
     }
 
-    /// Fails if a write has.
+    /// Returns the error of an earlier write that the broker or the codec has refused.
     pub(super) fn check(&mut self) -> Result<(), JobError> {
         // A broker without journals has nothing to undo, and knows no other incident.
         let refusal = |text: &String| if text == NO_JOURNAL { JobError::permanent(text) } else { JobError::stopped(text) };
@@ -188,7 +190,8 @@ impl Entries {
 /// One write.
 pub(super) struct Write {
     pub(super) entries: Vec<NewEntry>,
-    /// A repeat keeps it: what has settled since was not known when the handler was found idle.
+    /// How many entries had settled when the handler was found idle. A repeat of the write keeps the number, so that the broker does not
+    /// park a job for which an entry has settled since.
     pub(super) known: u32,
     pub(super) marks: StepMarks,
     /// If it parks the job: how long the handler has been idle.
@@ -236,7 +239,7 @@ impl Claim {
         Ok(steps.pop().map(|step| step.name).unwrap_or_default())
     }
 
-    /// A mark has the name that the entry of its step will have.
+    /// Encodes the entries of a write, and gives each of its marks the name that the entry of its step will have.
     async fn encode_write(&self, session: &Session, write: &mut Write) -> Result<(), JobError> {
         let has_names = self.has_names();
         if self.coding.is_on() && write.entries.iter().any(|entry| matches!(entry.kind, Some(new_entry::Kind::Step(_)))) {
@@ -285,7 +288,7 @@ impl Session {
             claim.journal().lock().codec_failure = Some(error);
             return true;
         }
-        // A replay does not emit what precedes an entry.
+        // A replay does not emit the output that precedes an entry again, so that output must be stored first.
         claim.flush_output().await;
         let restarts = write.entries.iter().any(|entry| entry.restart.is_some());
         // The checkpoints of a step must not outlast its entry.

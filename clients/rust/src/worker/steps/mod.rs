@@ -1,7 +1,7 @@
-//! Durable steps. The rules are those of the worker protocol, "Durable steps".
+//! Durable steps. The rules are in docs/reference/steps.md.
 //!
-//! A step, sleep, wait or call is a *use*: a future that asks the [`Replay`] of its attempt for its entry. The driver polls the
-//! handler, and whenever that is idle, hands one result over, lets steps begin, or writes to the journal.
+//! A step, sleep, wait or call is an *operation*: a future that asks the [`Replay`] of its attempt for its entry in the job's journal. The
+//! driver polls the handler, and whenever that is idle, gives it one result, lets steps begin, or writes to the journal.
 
 mod branches;
 #[cfg(feature = "testing")]
@@ -21,6 +21,7 @@ mod journal;
 mod memory_journal;
 mod names;
 mod old_journal;
+mod operation;
 mod options;
 mod read_back;
 mod replay;
@@ -30,7 +31,6 @@ mod test_run;
 mod tries;
 mod turns;
 mod undo;
-mod uses;
 mod waiting;
 
 use std::collections::BTreeSet;
@@ -56,13 +56,13 @@ pub(super) use journal::{CHECKPOINT_HEADER, INTERRUPTED_HEADER, JOURNAL_HEADER, 
 pub(super) use names::id_of;
 pub use names::keyed;
 use names::{DEPRECATED_PATCH, PATCH_PREFIX, RESTART, receive_name};
+use operation::{Operation, decode, opening, sleep_of};
 pub use options::{Received, Step, StepFailed, Tries, Wait};
 use read_back::read_result;
 pub(super) use replay::Replay;
 #[cfg(feature = "testing")]
 pub use test_run::TestRun;
 use undo::UndoWork;
-use uses::{Use, decode, opening, sleep_of};
 
 impl<T> Job<T> {
     /// Runs `code` and keeps its result in the job's journal, so that later runs of the handler get the result without the code.
@@ -93,7 +93,7 @@ impl<T> Job<T> {
     {
         let mut code = Some(code);
         let code = move |step| code.take().expect("a further try has another replay")(step);
-        Use::new(self, name.into()).step(self.id(), self.plan_of(Tries::default(), true), code, None)
+        Operation::new(self, name.into()).step(self.id(), self.plan_of(Tries::default(), true), code, None)
     }
 
     /// Like [`step`](Self::step), but it is tried several times before the handler gets its failure. The pauses are durable sleeps
@@ -104,7 +104,7 @@ impl<T> Job<T> {
         F: FnMut(Step) -> Fut,
         Fut: Future<Output = Result<V, JobError>>,
     {
-        Use::new(self, name.into()).step(self.id(), self.plan_of(tries, false), code, None)
+        Operation::new(self, name.into()).step(self.id(), self.plan_of(tries, false), code, None)
     }
 
     /// Like [`step_with`](Self::step_with), with code that takes the step back when the run is canceled or fails for good. It is
@@ -133,7 +133,7 @@ impl<T> Job<T> {
                 Err(problem) => Box::pin(ready(Err(JobError::stopped(&problem)))),
             }
         };
-        Use::new(self, name.into()).step(self.id(), self.plan_of(tries, false), code, Some(Box::new(undo)))
+        Operation::new(self, name.into()).step(self.id(), self.plan_of(tries, false), code, Some(Box::new(undo)))
     }
 
     /// Guards a change of the code while runs are open: `false` where this run had passed the place before the change, and
@@ -142,31 +142,32 @@ impl<T> Job<T> {
     /// A run has one answer for each name, so in a loop pass `&keyed(name, round)`. A worker
     /// that lacks a patch of the run hands it back.
     pub fn patched(&self, name: &str) -> impl Future<Output = bool> + use<T> {
-        Use::new(self, format!("{PATCH_PREFIX}{name}")).patched("true")
+        Operation::new(self, format!("{PATCH_PREFIX}{name}")).patched("true")
     }
 
     /// Takes the place of [`patched`](Self::patched) when no run needs the old code any more. It accepts the markers of earlier
     /// runs, and writes none that a worker must know. Delete it when the runs that began before it have ended.
     pub fn deprecated_patch(&self, name: &str) -> impl Future<Output = ()> + use<T> {
-        let marked = Use::new(self, format!("{PATCH_PREFIX}{name}")).patched(DEPRECATED_PATCH);
+        let marked = Operation::new(self, format!("{PATCH_PREFIX}{name}")).patched(DEPRECATED_PATCH);
         async { _ = marked.await }
     }
 
     /// Sleeps by the clock of the broker. When the handler only sleeps, waits and calls, its job is parked: the handler is
     /// dropped, and later runs again from the top. For a job that a test has made, it returns at once.
     pub fn sleep(&self, name: impl Into<String>, duration: Duration) -> impl Future<Output = ()> {
-        Use::new(self, name.into()).sleep(sleep_of(duration))
+        Operation::new(self, name.into()).sleep(sleep_of(duration))
     }
 
     /// Like [`sleep`](Self::sleep), until a time.
     pub fn sleep_until(&self, name: impl Into<String>, time: SystemTime) -> impl Future<Output = ()> {
-        Use::new(self, name.into()).sleep(opening(Kind::Sleep(SleepEntry { end: Some(sleep_entry::End::UntilMs(epoch_millis(time))) })))
+        Operation::new(self, name.into())
+            .sleep(opening(Kind::Sleep(SleepEntry { end: Some(sleep_entry::End::UntilMs(epoch_millis(time))) })))
     }
 
     /// Waits for a message, and returns its variables; `None` after the timeout. A message that comes before the wait needs a
     /// time to live. Variables that do not fit the type raise an incident.
     pub fn wait_for<V: DeserializeOwned>(&self, name: impl Into<String>, wait: Wait) -> impl Future<Output = Option<V>> {
-        Use::new(self, name.into()).wait(wait.0)
+        Operation::new(self, name.into()).wait(wait.0)
     }
 
     /// Takes the oldest message with one of these names out of the run's mailbox; `None` after the timeout.
@@ -179,13 +180,13 @@ impl<T> Job<T> {
         timeout: Option<Duration>,
     ) -> impl Future<Output = Result<Option<Received<V>>, JobError>> {
         let names: Vec<String> = names.into_iter().map(Into::into).collect::<BTreeSet<_>>().into_iter().collect();
-        Use::new(self, receive_name(&names)).receive(names, timeout)
+        Operation::new(self, receive_name(&names)).receive(names, timeout)
     }
 
     /// Begins the run anew with this input, an empty journal and other idempotency keys, so that an endless loop meets no limit.
     /// Its key, id and mailbox stay. It never returns: write `return job.restart(next).await`.
     pub fn restart<Out>(&self, input: impl Serialize) -> impl Future<Output = Result<Out, JobError>> {
-        Use::new(self, RESTART.to_owned()).restart(object_text(&input))
+        Operation::new(self, RESTART.to_owned()).restart(object_text(&input))
     }
 
     /// A job that is only checked has no claim.

@@ -10,9 +10,9 @@ use crate::contract::millrace::v1::{EntryKind, JournalEntry, NewEntry, StepRef};
 pub(super) const NAME_MAX: usize = 256;
 
 pub(super) const PATCH_PREFIX: &str = "millrace:patch:";
-/// The value of the marker of a patch that a worker need not know.
+/// The value of the entry of a deprecated patch. A handler need not ask for that entry.
 pub(super) const DEPRECATED_PATCH: &str = r#""deprecated""#;
-/// The value of a patch's marker for a false answer that no entry would show.
+/// The value for a false answer, which is recorded only after an interruption. A handler need not ask for it either.
 pub(super) const OLD_WAY: &str = "false";
 /// Begins a name that only a codec can read.
 pub(super) const SEALED: &str = "<sealed>";
@@ -71,7 +71,7 @@ pub(super) fn named((_, name, occurrence): EntryId, entry: NewEntry) -> NewEntry
     NewEntry { name, occurrence, ..entry }
 }
 
-/// Of a step that a journal has at most once.
+/// The id of a step that a journal has at most once.
 pub(super) fn only_step(name: &str) -> EntryId {
     (EntryKind::Step, name.to_owned(), 1)
 }
@@ -117,7 +117,7 @@ pub(super) fn with_suffix(name: &str, suffix: &str) -> String {
     start.chain(suffix.chars()).collect()
 }
 
-/// A step that stands for something that has become of the entry at this position, such as its undo.
-pub(super) fn sequel_of(name: &str, what: &str, position: usize) -> EntryId {
+/// The id of a step that records something about the entry at this position, such as `pay (undo)`.
+pub(super) fn follow_up_of(name: &str, what: &str, position: usize) -> EntryId {
     (EntryKind::Step, with_suffix(name, &format!(" ({what})")), position as u32 + 1)
 }

@@ -1,5 +1,6 @@
-//! Reads and continues journals of format 0: docs/reference/steps.md, "Old journals". For any other journal, these methods change
-//! nothing.
+//! Continues journals of format 0, which SDKs of earlier releases have begun: docs/reference/steps.md, "Old journals". In that format names
+//! may repeat, a race has no entry, a step has one try by default, and a handler may drop an operation under a timer. Marks are extra
+//! entries that record such a drop, or that a failure has ended an attempt. For any other journal, these methods change nothing.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,18 +10,18 @@ use tokio::time::Instant;
 use super::digest::crc32;
 use super::journal::Entries;
 use super::names::{
-    EntryId, NAME_MAX, PATCH_PREFIX, entry_of, id_of, is_internal, label_of, named, sequel_of, split, with_suffix, word_for,
+    EntryId, NAME_MAX, PATCH_PREFIX, entry_of, follow_up_of, id_of, is_internal, label_of, named, split, with_suffix, word_for,
 };
+use super::operation::sleep_of;
 use super::replay::{Action, Replay, Run};
 use super::requests::{Origin, Request, Stage};
 use super::tries::{ends_tries, retry_mark, retry_mark_of};
-use super::uses::sleep_of;
 use super::waiting::Idle;
 use crate::JobError;
 use crate::contract::millrace::v1::{EntryKind, JournalEntry};
 
 const RERUN: &str = "millrace:rerun";
-/// The type of the failure in the mark of a dropped use. Its value says how long the handler had waited, in ms.
+/// The type of the failure in the mark of a dropped operation. Its value says how long the handler had waited, in ms.
 const DROPPED: &str = "Dropped";
 /// A replay waits so much longer for the handler's timer.
 const DROP_MARGIN: Duration = Duration::from_secs(2);
@@ -40,13 +41,13 @@ pub(super) struct OldJournal {
     pub(super) backoff: Option<Duration>,
     /// The requests that an earlier run has dropped: the position of the mark, and until when this run may take to do the same.
     dropped: BTreeMap<u64, (usize, Instant)>,
-    /// The machine has caused the handler's present polls, so a replay does the same in them.
+    /// The step machine, and no timer or channel, has caused the handler's present polls, so a replay does the same in them.
     pub(super) is_ordered: bool,
     /// The number of the last request when the handler was last idle.
     idle_number: u64,
     /// The requests up to this number were pending when a timer or a channel made the handler go on.
     overtaken_number: u64,
-    /// A use that the handler has dropped for such a reason, without a mark.
+    /// An operation that the handler has dropped after a timer or a channel woke it, and that has no mark.
     unmarked_drop: Option<String>,
     /// A patch has answered false, so a new run takes another way.
     has_old_way: bool,
@@ -58,7 +59,7 @@ fn rerun_mark_of(position: usize) -> EntryId {
     (EntryKind::Sleep, RERUN.to_owned(), position as u32 + 1)
 }
 
-/// Says that the handler has dropped this use, as `tokio::time::timeout` does, and has gone on.
+/// Says that the handler has dropped this operation, as `tokio::time::timeout` does, and has gone on.
 fn drop_mark_of((kind, name, occurrence): &EntryId) -> EntryId {
     let suffix = format!(" (dropped {})", word_for(*kind));
     let fits = name.encode_utf16().count() + suffix.len() <= NAME_MAX;
@@ -152,7 +153,7 @@ impl Run {
         }
     }
 
-    /// A name may repeat, unless its uses overlap.
+    /// A name may repeat, unless its operations overlap.
     pub(super) fn tolerates_repeat(&mut self, kind: EntryKind, name: &str, problem: &str) -> bool {
         let overlaps = self.any(|request| request.id.0 == kind && request.id.1 == name && !request.has_lost());
         self.old.as_mut().filter(|_| !overlaps).map(|old| old.tolerate(format!("'{name}': {problem}"))).is_some()
@@ -223,7 +224,7 @@ impl Run {
         while let Some(position) = journal.position(&latest).filter(|position| journal.settled[*position].failure.is_some())
             && let Some(marked_at) = journal.position(&rerun_mark_of(position))
         {
-            let rerun = sequel_of(&own.1, "rerun", position);
+            let rerun = follow_up_of(&own.1, "rerun", position);
             // Steps to undo may lie behind the failure, and no rerun would begin.
             if journal.is_undoing && journal.position(&rerun).is_none() && !is_mark(&journal.settled[position]) {
                 break;
@@ -250,7 +251,7 @@ impl Run {
         failures.extend((self.given.max(self.replayed)..journal.settled.len()).filter(|at| is_final_failure(&journal.settled[*at])));
         for position in failures.into_iter().chain(handled) {
             self.unsent.push(named(rerun_mark_of(position), *sleep_of(Duration::ZERO)));
-            self.failed.push(sequel_of(without_rerun(&journal.settled[position].name), "rerun", position));
+            self.failed.push(follow_up_of(without_rerun(&journal.settled[position].name), "rerun", position));
         }
         match (thrown, handled, backoff) {
             (None, ..) => error,
@@ -264,7 +265,7 @@ impl Run {
         }
     }
 
-    /// The handler has its entry, or has dropped the use. If a timer or a channel has caused that, a replay could not tell, and
+    /// The handler has its entry, or has dropped the operation. If a timer or a channel has caused that, a replay could not tell, and
     /// would give the handler a late result.
     pub(super) fn note_old_withdrawal(&mut self, journal: &Entries, number: u64, request: &Request) {
         self.pass_old_entries(journal);
@@ -275,14 +276,14 @@ impl Run {
         }
     }
 
-    /// A pinned use that the handler has stopped polling counts as dropped. If the handler comes back to it, it is like any other.
+    /// A pinned operation that the handler has stopped polling counts as dropped. If the handler comes back to it, it is like any other.
     pub(super) fn forget_past_drops(&mut self) {
         if let Some(old) = &mut self.old {
             old.dropped.retain(|number, _| self.requests[number].polled_in.is_none_or(|turn| turn == self.turn.number));
         }
     }
 
-    /// Nothing begins until the handler has dropped what an earlier run has. If it does not, a use with a timeout has timed out.
+    /// Nothing begins until the handler has dropped what an earlier run has. If it does not, an operation with a timeout has timed out.
     pub(super) fn await_drops(&mut self, journal: &Entries, idle: &Idle) -> Option<Action> {
         let old = self.old.as_mut()?;
         let Some((&number, &(marked_at, until))) = old.dropped.iter().min_by_key(|(_, (marked_at, _))| *marked_at) else {

@@ -1,5 +1,6 @@
-//! The step machine: the uses of one run of a handler, and what to do next whenever the handler is idle. `execution` compares them with
-//! the journal.
+//! The step machine of one call of a handler. It keeps the requests that the handler's steps, sleeps, waits and calls have made, and
+//! chooses the next [`Action`] whenever the handler is idle. A request whose entry has settled gets that entry, in the order of the
+//! journal, so that each replay goes the same way. The others are written to the broker or, if they are steps, run.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
@@ -26,7 +27,7 @@ use crate::contract::millrace::v1::{EntryKind, FanOut, JournalEntry, NewEntry, S
 use crate::worker::held::Claim;
 use crate::worker::signal::Signal;
 
-/// The bounds of the time between two writes while a use is open and the job is not parked.
+/// The bounds of the time between two polls for settled entries, while an entry is open and the job is not parked.
 const ASK_MIN: Duration = Duration::from_millis(10);
 const ASK_MAX: Duration = Duration::from_secs(1);
 /// How long running steps may take after a check has stopped the run. The handler may never poll one again.
@@ -41,13 +42,13 @@ pub(super) struct Rules {
     pub(super) replays_each_step: bool,
     /// In an earlier delivery, a step may have run that has no entry.
     pub(super) is_interrupted: bool,
-    /// The variables of the handler may have the checkpoint of a step.
+    /// The handler's variables may hold a checkpoint of a step, which the next step must not see.
     pub(super) sees_checkpoint: bool,
-    /// Nothing new begins, and the journal names all its open entries.
+    /// For `check_replay`: the handler only follows its journal, which names all its open entries, and nothing new begins.
     pub(super) is_dry: bool,
 }
 
-/// One run of a handler that has uses.
+/// The step machine of one call of a handler, shared by the driver and the futures of its operations.
 pub(in crate::worker) struct Replay {
     run: Mutex<Run>,
     pub(super) journal: Arc<Journal>,
@@ -128,7 +129,7 @@ impl Replay {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum State {
-    /// It hands over settled entries, and begins new uses.
+    /// It hands over settled entries, and begins new operations.
     #[default]
     Running,
     /// It replays only to learn the undos of steps, and then runs those.
@@ -141,7 +142,7 @@ pub(super) enum State {
 /// Why the handler must not go on.
 pub(super) struct Stop {
     pub(super) problem: String,
-    /// The fault may be this worker's alone. The run is then handed back.
+    /// The code or the codec of this worker does not match the journal, so the run is handed back for another worker.
     pub(super) is_unfit: bool,
     at: Instant,
 }
@@ -157,7 +158,7 @@ pub(super) struct Run {
     pub(super) turn: Turn,
     /// The operand of `all` or `race` that is being polled.
     pub(super) branch: Option<Arc<Branch>>,
-    /// Those that a race has left behind in this poll of the handler.
+    /// The losing operands that a detached race has left behind in this poll of the handler.
     pub(super) losers: Vec<Loser>,
     #[cfg(feature = "testing")]
     pub(super) effects: Option<super::Effects>,
@@ -170,7 +171,7 @@ pub(super) struct Run {
     pub(super) offer: Option<(u64, JournalEntry, usize)>,
     /// How many entries had settled when this run began.
     pub(super) replayed: usize,
-    /// How many settled entries lie behind the handler.
+    /// The position in the journal up to which the handler has received entries.
     pub(super) given: usize,
     /// Results of steps and markers of patches, in the order in which they came about.
     pub(super) unsent: Vec<NewEntry>,
@@ -178,16 +179,16 @@ pub(super) struct Run {
     pub(super) failed: Vec<EntryId>,
     /// When the last step began, the handler waited for nothing else.
     is_step_alone: bool,
-    /// How many its steps have saved.
+    /// How many checkpoints the steps have saved.
     pub(super) checkpoints: u64,
     /// The next step needs another call of the handler.
     pub(super) needs_replay: bool,
     pub(super) has_explained_wait: bool,
     wrote_at: Option<Instant>,
-    /// The handler has got the last entry of the past, or the code of a step has begun.
+    /// The handler has got past the entries that earlier calls of it have recorded, or the code of a step has begun.
     pub(super) is_past_journal: bool,
     pub(super) stopped: Option<Stop>,
-    /// A use that the handler has dropped without awaiting it.
+    /// An operation that the handler has dropped without awaiting it.
     pub(super) forgotten: Option<String>,
     /// Codes and texts that the driver has not logged yet.
     pub(super) warnings: BTreeSet<(&'static str, String)>,
@@ -212,7 +213,7 @@ pub(super) fn new_step(entry: JournalEntry, duration_ms: i64) -> NewEntry {
 }
 
 impl Run {
-    /// Takes the journal as the past, before the first poll of a handler that is replayed.
+    /// Notes the entries that the handler must ask for again. It precedes the first poll of a replayed handler.
     pub(super) fn begin(&mut self, journal: &Entries) {
         self.replayed = journal.settled.len();
         self.is_past_journal = self.replayed == 0;
@@ -250,7 +251,7 @@ impl Run {
     }
 
     fn next_action(&mut self, journal: &mut Entries, idle: &Idle) -> Action {
-        // Its request is not awaited at present. It is offered again when it is.
+        // An entry that the handler has not taken in its last poll is offered again when its operation is awaited.
         self.offer = None;
         if self.state != State::Undoing && (journal.is_undoing || journal.position(&only_step(UNDOING)).is_some()) {
             self.end();
@@ -354,11 +355,12 @@ impl Run {
         aborted.collect()
     }
 
-    /// Begins the steps that are held, after the broker has the start marks of those with an undo. `None`: the run ends instead.
+    /// Starts the waiting steps. Those with an undo first need a start mark, which tells the broker that they may have had an effect.
+    /// `None`: the run ends instead.
     pub(super) fn begin_steps(&mut self, journal: &mut Entries, idle: &Idle) -> Option<Action> {
         let is_between_steps = || !self.any(Request::is_running);
         let is_replay_due = self.rules.replays_each_step && journal.settled.len() > self.replayed && is_between_steps();
-        // Another worker can go on from here, so no step is cut off at the end of the drain.
+        // A draining worker gives the job back between steps, so that the deadline of its drain cuts none off.
         if idle.is_draining || self.needs_replay || is_replay_due {
             self.end();
             return None;
@@ -443,16 +445,16 @@ impl Run {
     }
 
     pub(super) fn write_or_wait(&mut self, journal: &mut Entries, idle: &Idle, now: Instant) -> Action {
-        // Only the answer to a write tells of entries that have settled, and of a cancellation that waits for an undo.
-        let awaits_news = self.has_open() || (self.any(Request::is_running) && journal.position(&only_step(UNDO)).is_some());
+        // The worker learns of settled entries, and of a cancellation that waits for undos, only from the answer to a write. So it polls.
+        let must_poll = self.has_open() || (self.any(Request::is_running) && journal.position(&only_step(UNDO)).is_some());
         let park_at = self.park_at(journal, idle);
         let (parks, entries) = (park_at.is_some_and(|at| at <= now), self.take_unsent());
         let wrote_at = *self.wrote_at.get_or_insert(idle.since);
         let ask_at = journal.next_due_at.unwrap_or(wrote_at + ASK_MAX).clamp(wrote_at + ASK_MIN, wrote_at + ASK_MAX);
-        if parks || !entries.is_empty() || (awaits_news && ask_at <= now) {
+        if parks || !entries.is_empty() || (must_poll && ask_at <= now) {
             return Action::Write(Write { parks_after: parks.then(|| now - idle.since), ..self.write(journal, entries) });
         }
-        Action::Wait(awaits_news.then(|| park_at.map_or(ask_at, |at| at.min(ask_at))))
+        Action::Wait(must_poll.then(|| park_at.map_or(ask_at, |at| at.min(ask_at))))
     }
 
     pub(super) fn write(&mut self, journal: &mut Entries, entries: Vec<NewEntry>) -> Write {

@@ -1,4 +1,4 @@
-//! How a use asks the step machine for its entry.
+//! How an operation asks the step machine for its entry.
 
 use std::future::{pending, poll_fn};
 use std::pin::pin;
@@ -34,7 +34,7 @@ pub(super) enum Stage {
     Taken,
 }
 
-/// Where in its handler a use was made.
+/// Where in its handler an operation was made.
 #[derive(Clone)]
 pub(super) struct Origin {
     /// How many settled entries the handler had been given.
@@ -81,7 +81,7 @@ impl Request {
 }
 
 impl Origin {
-    /// `is_last`: the use ends with this entry.
+    /// `is_last`: the operation ends with this entry.
     fn stamp(&self, entry: &mut NewEntry, is_last: bool) {
         entry.began_after = Some(self.began_after as u32);
         entry.race = self.branch.as_ref().and_then(|branch| branch.race(self.decides && is_last));

@@ -174,7 +174,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
             let idle =
                 Idle { since: handler.idle_since, time: if handler.is_at_rest() { Duration::ZERO } else { IDLE_TIME }, is_draining: false };
             match replay.with(|run, journal| run.advance(journal, &idle)) {
-                Action::Wake(uses) => handler.wake(uses),
+                Action::Wake(awaited) => handler.wake(awaited),
                 Action::Write(write) => {
                     if !self.write(replay, write)? {
                         return Ok(None);

@@ -12,12 +12,12 @@ use tokio::time::{Instant, timeout_at};
 use tracing::warn;
 
 use super::names::{EntryId, entry_of, only_step};
+use super::operation::{Operation, sleep_of};
 use super::options::{Step, Tries};
 use super::read_back::{read_result, result_text};
 use super::requests::{Origin, Stage};
 use super::turns::Scope;
 use super::undo::{Undo, UndoCode};
-use super::uses::{Use, sleep_of};
 use crate::contract::millrace::v1::{EntryKind, JournalEntry};
 use crate::worker::attempt::Unfinished;
 use crate::worker::job::{BPMN_ERROR, Job, JobError, NON_RETRYABLE, text_of_panic, written};
@@ -48,7 +48,7 @@ pub(super) fn ends_tries(entry: &JournalEntry) -> bool {
 #[derive(Clone)]
 pub(super) struct Plan {
     pub(super) own: Tries,
-    /// The attempts of the job. They do not count in an old journal, and nor do its backoffs.
+    /// The attempts of the job, for a step without its own. In an old journal such a step has one try, and neither backoff applies.
     of_job: u32,
     stored_backoff: Option<(Duration, Duration)>,
     task_backoff: Option<Backoff>,
@@ -114,7 +114,7 @@ where
     result
 }
 
-impl Use {
+impl Operation {
     pub(super) async fn step<V, F, Fut>(mut self, job_id: String, plan: Plan, mut code: F, undo: Option<UndoCode>) -> Result<V, JobError>
     where
         V: Serialize + DeserializeOwned,
@@ -163,7 +163,7 @@ impl Use {
                         }
                         Err(error) => Err(error),
                     };
-                    // Only another call of the handler has new code, and the variables of a checkpoint.
+                    // A further try needs a new call of the handler if its `FnOnce` is spent, or if it must see a new checkpoint.
                     needs_replay = plan.is_once || checkpoints() != saved;
                     let mut entry = self.entry_for(id, &result, count >= plan.attempts() || is_next_a_round()).await;
                     entry.has_undo = (has_undo && result.is_ok()).then_some(true);

@@ -1,6 +1,6 @@
 //! Polls a handler until it is idle.
 //!
-//! A future that is pending must keep the waker of its latest poll, or it can never go on. Uses do without that waker, because the
+//! A future that is pending must keep the waker of its latest poll, or it can never go on. Operations do without that waker, because the
 //! driver polls the handler whenever it has something for them. So once the waker is gone, parking can cut nothing off, and
 //! the idle time is skipped. A waker that is still there proves nothing, so no job fails because of it.
 
@@ -21,7 +21,7 @@ use crate::worker::attempt::Contained;
 use crate::worker::job::JobError;
 use crate::worker::signal::Signal;
 
-/// A handler that keeps waking itself counts as idle after so many polls, so that its uses get on.
+/// A handler that keeps waking itself counts as idle after so many polls, so that its operations get on.
 const BUSY_POLLS_MAX: u32 = 64;
 
 /// What this thread polls.
@@ -84,7 +84,7 @@ impl Turn {
     }
 }
 
-/// How a use gets its next poll.
+/// How an operation gets its next poll.
 pub(super) enum Awaited {
     ByHandler,
     /// The branch has a waker of its own, as in `FuturesUnordered`.

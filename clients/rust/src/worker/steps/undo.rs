@@ -12,11 +12,11 @@ use tokio::time::Instant;
 
 use super::driver::Driver;
 use super::journal::Entries;
-use super::names::{EntryId, UNDO, UNDONE, entry_of, id_of, label_of, named, only_step, sequel_of};
+use super::names::{EntryId, UNDO, UNDONE, entry_of, follow_up_of, id_of, label_of, named, only_step};
+use super::operation::decode;
 use super::options::Step;
 use super::replay::{Action, Replay, Run, new_step};
 use super::tries::{Plan, ends_tries, retry_mark, retry_mark_of, run_limited};
-use super::uses::decode;
 use super::waiting::Idle;
 use crate::client::millis;
 use crate::coding::Coding;
@@ -80,7 +80,7 @@ impl Undos {
         let due = journal.settled.iter().enumerate().filter(|(at, entry)| {
             entry.has_undo()
                 && journal.position(&id_of(entry)) == Some(*at)
-                && journal.position(&sequel_of(&entry.name, "undo", *at)).is_none()
+                && journal.position(&follow_up_of(&entry.name, "undo", *at)).is_none()
         });
         Self { missing: due.map(|(position, _)| position).collect(), noted: BTreeMap::new() }
     }
@@ -117,7 +117,7 @@ pub(super) struct Undone {
     /// What the journal gets.
     pub(super) entry: Option<NewEntry>,
     pub(super) error: Option<JobError>,
-    /// The pause before its next try, which uses no attempt of the job.
+    /// The pause before its next try, which operations no attempt of the job.
     pub(super) pause: Option<Duration>,
 }
 
@@ -134,7 +134,7 @@ impl Replay {
             let (mut code_for, job_id, plan) = match undo {
                 Undo::Call { code_for, job_id, plan } => (code_for, job_id, plan),
                 Undo::Step { code, step_id, plan } => {
-                    let record = sequel_of(&entry.name, "undo", position);
+                    let record = follow_up_of(&entry.name, "undo", position);
                     pending.push_front(PendingUndo { code, key: step_id, plan, name: entry.name, record, result: entry.value });
                     continue;
                 }
@@ -148,7 +148,7 @@ impl Replay {
                 let key = format!("{job_id}:{indexed}:{}", entry.occurrence);
                 let (name, what) =
                     if entry.fan_out.is_some() { (indexed, format!("undo {index}")) } else { (entry.name.clone(), "undo".to_owned()) };
-                let record = sequel_of(&entry.name, &what, position);
+                let record = follow_up_of(&entry.name, &what, position);
                 pending.push_front(PendingUndo { code: code_for(index), key, plan: plan.clone(), name, record, result: child.value });
             }
         }
@@ -181,7 +181,7 @@ impl Replay {
             let failures = journal.settled.iter().rev().take_while(|entry| entry.failure.is_some() && retry_mark_of(entry) == Some(true));
             (journal.settled.len(), failures.count() as u32 + 1)
         });
-        let (failed, is_retried) = (error.written_into(entry_of(sequel_of(&name, "undo failed", length))), count < plan.attempts());
+        let (failed, is_retried) = (error.written_into(entry_of(follow_up_of(&name, "undo failed", length))), count < plan.attempts());
         let is_counted = plan.own.attempts.is_some() && !ends_tries(&failed);
         let pause = (is_counted && is_retried).then(|| plan.pause_after(count).max(error.backoff().unwrap_or_default()));
         let left = [&name].into_iter().chain(later.iter().map(|undo| &undo.name));

@@ -1,4 +1,6 @@
-//! How long a handler that waits stays in its worker.
+//! Decides how long a handler that only waits is kept before its job is parked, which drops it. It is kept for an idle time if it may also
+//! await something that is no operation. With a long journal it also "stays" for a moment while the broker holds the parking write, which
+//! can save a replay. Meanwhile other jobs can use its slot.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -71,7 +73,8 @@ impl Session {
         self.room_for(claim).map(|room| room.min(STAY_MAX)).filter(|_| self.lock().begin_stay(claim))
     }
 
-    /// Returns whether the handler has a seat again. If not, it ends as if parked, and the job is given back.
+    /// Takes a slot again after a stay, and returns whether there was one. If not, the handler ends as if parked, and the job is given
+    /// back.
     pub(super) async fn return_from_stay(self: &Arc<Self>, claim: &Claim) -> bool {
         let task = &self.tasks[claim.task];
         let has_seat = self.take_seat(claim, task.lifetime.min(task.timeout.unwrap_or(Duration::MAX))).await;

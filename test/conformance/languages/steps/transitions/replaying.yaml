@@ -14,7 +14,7 @@
   expect: { state: handed back, error: patched, effects: '' }
 
 - case: in an old journal, a loop with keys may come in another order
-  event: new use
+  event: new operation
   next: running
   old: step pay[a]:1, step mail[a]:1, step pay[b]:1
   answers: { 'pay[c]:1': [503] }
@@ -54,7 +54,7 @@
   expect: { state: completed, effects: '', value: [1] }
 
 - case: a new step waits for the replay of another branch
-  event: new use
+  event: new operation
   next: running
   stored: step right:1, step further:1
   plan: [ctxAll: [[step: left], [step: right, step: further]]]
@@ -126,7 +126,7 @@
   expect: { state: stopped, error: patched, effects: '' }
 
 - case: in an old journal, a patch is false for past rounds and true for new ones, in each replay
-  event: new use
+  event: new operation
   next: running
   old: step pay[1]:1
   answers: { crash: [503] }
@@ -140,7 +140,7 @@
     value: [[], 'old pay[1]:1', ['fee[2]:1'], 'pay[2]:1', null]
 
 - case: an open call is not started again
-  event: new use
+  event: new operation
   next: running
   stored: call mail:1
   answers: { child mail: [hold] }
@@ -158,7 +158,7 @@
   expect: { state: handed back, error: patched, effects: '' }
 
 - case: a patch is false before an open call
-  event: new use
+  event: new operation
   next: running
   stored: call mail:1
   answers: { child mail: [hold] }
@@ -167,7 +167,7 @@
   expect: { state: completed, effects: child mail, journal: call mail:1 }
 
 - case: a further round of calls may begin before an open one
-  event: new use
+  event: new operation
   next: running
   stored: call mail[a]:1, call mail[b]:1
   answers: { 'child mail[a]': [hold], 'child mail[b]': [hold] }
@@ -190,7 +190,7 @@
   expect: { state: completed, effects: pay:3, value: [old pay:2, pay:3] }
 
 - case: a loop of 323d9dbb keeps its results and keys
-  event: new use
+  event: new operation
   next: running
   old: step pay:1 failed, sleep pay:1, step pay:2, step pay:3 failed, sleep pay:2
   plan: *three-rounds
@@ -264,7 +264,7 @@
   expect: { state: canceled, effects: 'pay:1, pay:1:undo' }
 
 - case: a patch has one answer, also after a wait
-  event: new use
+  event: new operation
   next: running
   plan: [step: prepay, receive: [go]]
   events:
@@ -274,7 +274,7 @@
   expect: { state: completed, effects: prepay:1 }
 
 - case: a patch has an answer for each key
-  event: new use
+  event: new operation
   next: running
   plan: [step: first, receive: [go]]
   events:

@@ -213,7 +213,7 @@ async fn a_message_that_came_after_a_drop_changes_nothing() {
 #[test]
 fn the_marks_of_long_names_are_cut_between_letters_and_stay_apart() {
     let long = "😀".repeat(126);
-    assert_eq!(sequel_of(&long, "undo", 0).1, format!("{} (undo)", "😀".repeat(124)));
+    assert_eq!(follow_up_of(&long, "undo", 0).1, format!("{} (undo)", "😀".repeat(124)));
     let [one, other] = [1, 2].map(|key| drop_mark_of(&(EntryKind::Step, format!("{long}[{key}]"), 1)).1);
     assert!(one != other && one.encode_utf16().count() <= NAME_MAX);
 }
@@ -287,8 +287,8 @@ where
             return (result.unwrap(), replay.lock().old.as_ref().unwrap().problem_of_new_run().unwrap_or_default());
         }
         let idle = Idle { since: Instant::now(), time: Duration::ZERO, is_draining: false };
-        let Action::Wake(uses) = replay.with(|run, journal| run.advance(journal, &idle)) else { panic!("expected an entry") };
-        handler.wake(uses);
+        let Action::Wake(awaited) = replay.with(|run, journal| run.advance(journal, &idle)) else { panic!("expected an entry") };
+        handler.wake(awaited);
     }
 }
 

@@ -3,15 +3,18 @@ package dev.millrace;
 import dev.millrace.Execution.End;
 import java.util.Map;
 
-/** Ends an execution after its handler, and decides its outcome. */
+/**
+ * Winds an execution down after its handler has returned or thrown, and decides the outcome. The
+ * handler's own counts unless it has skipped entries of its journal, or was refused.
+ */
 final class Conclusion {
-  /** Causes can form a cycle. */
+  /** How far a chain of causes is followed. It can be a cycle. */
   private static final int CAUSES_MAX = 16;
 
   private final Execution execution;
   private final Journal journal;
 
-  /** The entries of the errors that the handler has got. */
+  /** For each error that the handler has received, the entry that it came from. */
   private final Map<Throwable, Entries.Id> failures;
 
   Conclusion(Execution execution, Map<Throwable, Entries.Id> failures) {
@@ -80,13 +83,13 @@ final class Conclusion {
             || thrown instanceof StepFailed
             || JobFailure.isPermanent(thrown)
             || JobFailure.lacksCodec(thrown);
-    execution.isAtStake = true;
+    execution.needsIncident = true;
     if (isFinal || execution.unread.hasPatch() || journal.session.options.isDry) {
       var more = thrown == null ? "" : ". The handler has failed: " + JobFailure.textOf(thrown);
       execution.endWith(
           End.UNFIT, JobFailure.refused("the run", execution.describeUnread() + more));
     } else {
-      // The error may pass, so it uses an attempt.
+      // The error may be transient, so it only uses an attempt.
       execution.endWith(End.HANDLER, null);
     }
   }
@@ -94,7 +97,7 @@ final class Conclusion {
   /** Runs the undos if they are due. */
   private void awaitEnd() {
     try {
-      execution.rest(execution.strands.root, null);
+      execution.awaitTurn(execution.branches.root, null);
     } catch (RunEnded | InterruptedException ignored) {
       // The execution has its end, and no handler is left to unwind.
     }

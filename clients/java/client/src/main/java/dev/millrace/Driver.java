@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Drives an execution, one action at a time and only while its handler is idle. It has a thread of
- * its own, which no interrupt of the handler reaches, and holds the lock of the journal.
+ * Drives an {@link Execution}. Whenever the handler is idle, it takes one action: it gives a branch
+ * its result, lets steps start, writes to the journal, or parks the job. It has a thread of its
+ * own, which no interrupt of the handler reaches, and holds the lock of the journal.
  */
 final class Driver {
   private final Execution execution;
@@ -16,7 +17,10 @@ final class Driver {
   private final Session session;
   private final Outgoing outgoing;
 
-  /** Steps whose start mark was sent. */
+  /**
+   * Steps with an undo. They start once the broker has confirmed their start mark, which tells it
+   * that they may have had an effect.
+   */
   private final List<Request> marked = new ArrayList<>();
 
   /** A write has failed, so no other is tried. */
@@ -44,11 +48,11 @@ final class Driver {
   }
 
   private void advance() throws InterruptedException {
-    if (journal.isWriting || execution.end == null && !execution.strands.isIdle()) {
+    if (journal.isWriting || execution.end == null && !execution.branches.isIdle()) {
       journal.changed.await();
       return;
     }
-    execution.takeNews();
+    execution.takeSettled();
     if (!marked.isEmpty()) {
       if (!isBroken && !journal.isRunOver() && !journal.hasOtherFormat && !journal.job.isParked) {
         // Another worker may have finished one meanwhile.
@@ -65,10 +69,10 @@ final class Driver {
   private void afterReplay() throws InterruptedException {
     if (execution.undoing != null && execution.undoing.isReady()) {
       execution.undoing.isDue = true;
-      execution.strands.give(execution.strands.root);
+      execution.branches.give(execution.branches.root);
     } else if (execution.undoing != null) {
       execution.endWith(End.UNFIT, execution.undoing.refusal());
-    } else if (execution.departs()) {
+    } else if (execution.isMismatch()) {
       execution.endWith(End.UNFIT, JobFailure.refused("the run", execution.describeUnread()));
     } else if (session.options.isDry) {
       execution.endWith(End.GIVEN_BACK, null);
@@ -77,7 +81,10 @@ final class Driver {
     }
   }
 
-  /** Opens what is new, and then starts the steps. */
+  /**
+   * Writes new sleeps, waits, calls and patches, and only then starts new steps: a step may cause
+   * the message of a wait, or depend on the answer of a patch.
+   */
   private void begin() throws InterruptedException {
     var fresh = execution.fresh;
     if (fresh.stream().anyMatch(Request::isStep) && mustStopBeforeStep()) {
@@ -104,7 +111,7 @@ final class Driver {
     }
   }
 
-  /** Another worker can go on from here, so no step is cut off at the deadline of a drain. */
+  /** Whether to give the job back first. A draining worker does, so that no step is cut off. */
   private boolean mustStopBeforeStep() {
     return session.demand.isDone()
         || execution.needsReplay
@@ -135,12 +142,15 @@ final class Driver {
     if (parks || !outgoing.isEmpty()) {
       write(parks);
     } else {
-      awaitNews(isWaiting);
+      awaitChange(isWaiting);
     }
   }
 
-  /** Only a write tells of entries that have settled, and of a cancellation that needs an undo. */
-  private void awaitNews(boolean isWaiting) throws InterruptedException {
+  /**
+   * Waits for a change. The worker learns of settled entries, and of a cancellation that waits for
+   * undos, only from the answer to a write, so it polls if it expects either.
+   */
+  private void awaitChange(boolean isWaiting) throws InterruptedException {
     var left = outgoing.pollAt - System.nanoTime();
     if (isBroken || !isWaiting && (!journal.mayUndo() || journal.isRunOver())) {
       journal.changed.await();
@@ -156,7 +166,7 @@ final class Driver {
     if (!outgoing.isEmpty() && !isBroken && !isOver && !session.options.isDry) {
       write(false);
     } else if (!execution.running.isEmpty() && !isOver) {
-      awaitNews(false);
+      awaitChange(false);
     } else {
       if (execution.end == End.UNFIT) {
         handBack();
@@ -165,7 +175,10 @@ final class Driver {
     }
   }
 
-  /** A journal without an entry fits every worker, so its refusal stays an incident. */
+  /**
+   * Leaves the run to a worker whose code matches its journal. Any code matches an empty journal,
+   * so the refusal then stays an incident.
+   */
   private void handBack() throws InterruptedException {
     if (isBroken || session.options.isDry || journal.size() + journal.open.size() == 0) {
       return;

@@ -26,10 +26,10 @@ final class Entries {
   static final String BPMN_ERROR = "BpmnError";
   static final String NON_RETRYABLE = "NonRetryable";
 
-  /** The value of the marker of a patch that a worker need not know. */
+  /** The value of the entry of a deprecated patch. A handler need not ask for that entry. */
   static final String DEPRECATED_PATCH = "\"deprecated\"";
 
-  /** The value of a patch's marker for a false answer that no entry would show. */
+  /** The value for a false answer, which is recorded only after an interruption. */
   static final String OLD_WAY = "false";
 
   /** What identifies an entry. */

@@ -16,8 +16,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * One call of a handler over its journal: what its strands wait for, and how it ends. See "Rules"
- * in docs/reference/steps.md. Callers hold the lock of the journal.
+ * One call of a handler over the journal of its job: what its branches wait for, and how it ends.
+ *
+ * <p>The handler's steps, sleeps, waits and calls arrive here as requests. A request whose entry
+ * has settled gets that entry, in the order of the journal, so that each replay goes the same way.
+ * The {@link Driver} writes the others to the broker or, if they are steps, lets them run. The
+ * rules are in docs/reference/steps.md. Callers hold the lock of the journal.
  */
 final class Execution {
   /** Why nothing begins any more. Running steps and writes are still awaited. */
@@ -29,7 +33,7 @@ final class Execution {
     PARKED,
     GIVEN_BACK,
     REFUSED,
-    /** The fault may be this worker's alone, so the run is handed back. */
+    /** This worker's code or codec does not match the journal, so the run is handed back. */
     UNFIT
   }
 
@@ -37,7 +41,7 @@ final class Execution {
       "It has taken the old way of a patch that is deprecated. Run a worker with the code that has both ways";
 
   final Journal journal;
-  final Strands strands;
+  final Branches branches;
   final Outgoing outgoing;
   final Driver driver;
   final UnreadEntries unread = new UnreadEntries();
@@ -48,7 +52,7 @@ final class Execution {
   /** Requests whose entries have not settled. */
   final Map<Entries.Id, Request> waiting = new HashMap<>();
 
-  /** Those of them that the journal does not have, and that have not begun. */
+  /** The waiting requests that are new to the journal, and were neither sent nor started. */
   final List<Request> fresh = new ArrayList<>();
 
   final Set<Request> running = new LinkedHashSet<>();
@@ -56,12 +60,12 @@ final class Execution {
   /** Messages that a wait may take which nobody reads. */
   final Set<String> abandoned = new HashSet<>();
 
-  /** Null unless the job has come to be undone. */
+  /** Null unless the run is over, and the job was delivered only to run its undos. */
   Undoing undoing;
 
   /**
-   * Only a delivery changes the variables: the next try needs a checkpoint, and the next step must
-   * not see it.
+   * The next step must start in a new execution. The variables are read only when the job is
+   * delivered, but the next try must see its step's checkpoint, and the next step must not.
    */
   boolean needsReplay;
 
@@ -73,8 +77,11 @@ final class Execution {
 
   volatile boolean isCaughtUp;
 
-  /** A step can be undone, or the handler has ended while an entry was unread. */
-  volatile boolean isAtStake;
+  /**
+   * Whether an ordinary error in the last attempt must raise an incident, since it may be a bug: it
+   * would undo a step, or it came before the handler had asked for all entries.
+   */
+  volatile boolean needsIncident;
 
   /** Requests whose entries have settled, by position. */
   private final NavigableMap<Integer, Request> ready = new TreeMap<>();
@@ -82,7 +89,7 @@ final class Execution {
   /** How many settled entries were compared with the requests. */
   private int seen;
 
-  /** How many the journal had at the start; -1 before it. */
+  /** How many settled entries the journal had at the start; -1 before it. */
   private int replayed = -1;
 
   private int given;
@@ -93,7 +100,7 @@ final class Execution {
   Execution(Journal journal, Operations.Handler handler) {
     this.journal = journal;
     old = journal.isOld ? new OldJournal(journal, unread) : null;
-    strands = new Strands(journal, handler.thread());
+    branches = new Branches(journal, handler.thread());
     outgoing = new Outgoing(journal, handler.beforePark());
     driver = new Driver(this);
   }
@@ -107,7 +114,7 @@ final class Execution {
     undoing = journal.isUndoing ? new Undoing(this) : null;
     replayed = journal.size();
     seesCheckpoint = journal.hasStepCheckpoint;
-    takeNews();
+    takeSettled();
     isCaughtUp = unread.isEmpty();
     journal.open.stream().filter(id -> journal.get(id) == null).forEach(unread::add);
     if (journal.isMissing()) {
@@ -124,8 +131,8 @@ final class Execution {
     }
   }
 
-  /** Whether the idle handler has left the way that its journal shows. */
-  boolean departs() {
+  /** Whether the idle handler has failed to ask for an entry, so that its code must differ. */
+  boolean isMismatch() {
     return !unread.isEmpty()
         && (old == null
             || waiting.isEmpty()
@@ -136,7 +143,7 @@ final class Execution {
     return old == null ? unread.describe() : unread.describe() + OldJournal.SKIPPED_ITEMS;
   }
 
-  /** How many settled entries lie behind the handler. */
+  /** The position in the journal up to which the handler has received entries. */
   int given() {
     return given;
   }
@@ -156,7 +163,7 @@ final class Execution {
 
   /** Waits for the turn of its entry, and meanwhile runs its step if that is due. */
   JournalEntry await(Request request) throws InterruptedException {
-    check(request.strand);
+    check(request.branch);
     if (old != null) {
       old.noteOperation(request.id);
     }
@@ -170,21 +177,24 @@ final class Execution {
     if (settled == null && !isOpen) {
       fresh.add(request);
     }
-    rest(request.strand, request);
+    awaitTurn(request.branch, request);
     return journal.get(request.id).entry();
   }
 
-  /** Ends the turn of a strand, and waits for its next one. The request may be null. */
-  void rest(Strand strand, Request request) throws InterruptedException {
-    strands.pass(strand);
+  /**
+   * Lets other branches run until this one has the turn again. Meanwhile its thread runs the code
+   * of its step, or the undos, if the driver asks for that. The request may be null.
+   */
+  void awaitTurn(Branch branch, Request request) throws InterruptedException {
+    branches.pass(branch);
     while (true) {
       if (request != null && request.isDue) {
         run(request);
-      } else if (hasEnded || !strand.isLive()) {
-        check(strand);
-      } else if (end != null || !strands.hasTurn(strand)) {
+      } else if (hasEnded || !branch.isLive()) {
+        check(branch);
+      } else if (end != null || !branches.hasTurn(branch)) {
         // A stop signals it. Any other interrupt must not let it run out of turn.
-        strand.signal.awaitUninterruptibly();
+        branch.signal.awaitUninterruptibly();
       } else if (undoing != null && undoing.isDue) {
         undoing.run();
       } else {
@@ -193,12 +203,12 @@ final class Execution {
     }
   }
 
-  /** Throws if the strand must not go on. */
-  void check(Strand strand) throws InterruptedException {
+  /** Throws if the branch must not go on. */
+  void check(Branch branch) throws InterruptedException {
     if (end == End.STOPPED) {
       throw new InterruptedException("this call of the handler is not needed any more");
     }
-    if (end != null || !strand.isLive()) {
+    if (end != null || !branch.isLive()) {
       throw unwinding();
     }
   }
@@ -220,13 +230,13 @@ final class Execution {
     journal.job.loneStep.set(old == null && waiting.size() == 1 ? step : null);
     journal.job.unrecorded.add(step.id);
     step.isDue = true;
-    step.strand.signal.signal();
+    step.branch.signal.signal();
   }
 
   private void run(Request step) {
     step.isDue = false;
     try {
-      var entries = step.isAborted ? List.<NewEntry>of() : inStep(step.strand, step.code);
+      var entries = step.isAborted ? List.<NewEntry>of() : inStep(step.branch, step.code);
       if (!step.isAborted) {
         entries.forEach(entry -> outgoing.entries.add(step.stamped(entry)));
         var hasFailed = entries.stream().anyMatch(entry -> entry.getStep().hasFailure());
@@ -247,18 +257,18 @@ final class Execution {
   }
 
   /** Runs code without the lock. It can make no operation. */
-  <T> T inStep(Strand strand, Supplier<T> code) {
-    strand.isInStep = true;
+  <T> T inStep(Branch branch, Supplier<T> code) {
+    branch.isInStep = true;
     journal.lock.unlock();
     try {
       return code.get();
     } finally {
       journal.lock.lock();
-      strand.isInStep = false;
+      branch.isInStep = false;
     }
   }
 
-  /** Whether the run takes the new way at a patch. A new marker precedes the next step. */
+  /** Whether the run takes the new code. A new answer is written before the next step starts. */
   boolean takesPatch(Entries.Id marker, boolean isDeprecated) {
     unread.take(marker);
     var stored = journal.get(marker);
@@ -272,7 +282,7 @@ final class Execution {
     if (!unread.isEmpty() || undoing != null) {
       return isDeprecated;
     }
-    // A step of the old way may have run without an entry.
+    // After an interruption, a step of the old code may have run without leaving an entry.
     var isOld = journal.isInterrupted && !hasNewResult() && !isDeprecated;
     var entry = isOld ? Entries.step(Entries.OLD_WAY) : Entries.patch(isDeprecated);
     outgoing.entries.add(marker.named(entry.setBeganAfter(given)));
@@ -282,25 +292,25 @@ final class Execution {
 
   /** Drops what losers have not begun, and aborts the steps without an undo that lost a race. */
   void dropLosers() {
-    fresh.stream().filter(one -> !one.strand.isLive()).forEach(one -> waiting.remove(one.id));
-    fresh.removeIf(one -> !one.strand.isLive());
+    fresh.stream().filter(one -> !one.branch.isLive()).forEach(one -> waiting.remove(one.id));
+    fresh.removeIf(one -> !one.branch.isLive());
     var begun = new ArrayList<>(waiting.values());
     begun.addAll(ready.values());
     for (var request : begun) {
       var settled = journal.get(request.id);
       var isWithdrawn = settled != null && "Lost".equals(settled.entry().getFailure().getType());
       // The broker infers which waits of an old journal have lost.
-      var isInferred = old != null && request.strand.hasLostRace();
-      if (!request.strand.isLive() && !isWithdrawn && !isInferred) {
+      var isInferred = old != null && request.branch.hasLostRace();
+      if (!request.branch.isLive() && !isWithdrawn && !isInferred) {
         abandoned.addAll(request.messages);
       }
     }
-    waiting.values().removeIf(one -> !one.strand.isLive());
-    ready.values().removeIf(one -> !one.strand.isLive());
-    Predicate<Request> isLoser = step -> step.strand.hasLostRace() && !step.hasUndo;
+    waiting.values().removeIf(one -> !one.branch.isLive());
+    ready.values().removeIf(one -> !one.branch.isLive());
+    Predicate<Request> isLoser = step -> step.branch.hasLostRace() && !step.hasUndo;
     running.stream().filter(isLoser).forEach(step -> journal.job.unrecorded.remove(step.id));
     drop(isLoser);
-    strands.signalAll();
+    branches.signalAll();
   }
 
   void abort(Predicate<Request> isMeant) {
@@ -313,13 +323,13 @@ final class Execution {
     running.removeIf(isMeant);
   }
 
-  /** Takes in what deliveries and writes have brought. */
-  void takeNews() {
+  /** Matches the entries that deliveries and writes have brought against the requests. */
+  void takeSettled() {
     refresh();
     for (var entries = journal.entries(); seen < entries.size(); seen++) {
       var settled = entries.get(seen);
       var request = waiting.remove(Entries.Id.of(settled.entry()));
-      isAtStake |= old == null && settled.entry().getHasUndo();
+      needsIncident |= old == null && settled.entry().getHasUndo();
       if (request == null) {
         unread.add(settled.entry());
       } else {
@@ -334,7 +344,7 @@ final class Execution {
     }
   }
 
-  /** Gives the turn to the strand whose entry is first. Returns false if none has settled. */
+  /** Gives the turn to the branch whose entry is first. Returns false if none has settled. */
   boolean handOver() {
     var first = ready.firstEntry();
     if (first == null) {
@@ -342,7 +352,8 @@ final class Execution {
     }
     var isLast = first.getKey() >= replayed - 1;
     if (isLast && journal.session.options.isDry && journal.open.isEmpty() && unread.isEmpty()) {
-      // What follows the last entry may never have run, and need not be in a step.
+      // A replay check stops here: the code behind the last entry may never have run, and may have
+      // effects outside of steps.
       endWith(End.GIVEN_BACK, null);
       return true;
     }
@@ -350,7 +361,8 @@ final class Execution {
     given = Math.max(given, first.getKey() + 1);
     if (old != null) {
       old.returnTo(first.getKey());
-      // A step or call without an entry may be one of the unread ones under another name.
+      // Entries of steps that were removed from the code are skipped, unless the handler has a new
+      // step or call, which may be one of them under another name.
       if (fresh.stream()
           .noneMatch(one -> one.isStep() || one.id.kind() == EntryKind.ENTRY_KIND_CALL)) {
         old.pass(first.getKey());
@@ -358,7 +370,7 @@ final class Execution {
     }
     isCaughtUp |= isLast;
     if (!isOnlyForUndo(journal.get(first.getValue().id).entry())) {
-      strands.give(first.getValue().strand);
+      branches.give(first.getValue().branch);
     }
     return true;
   }
@@ -374,7 +386,7 @@ final class Execution {
       end = how;
       refusal = failure;
     }
-    strands.close();
+    branches.close();
     journal.changed.signalAll();
   }
 
@@ -385,13 +397,13 @@ final class Execution {
     close();
   }
 
-  /** Unwinds the strands. */
+  /** Unwinds the branches. */
   void close() {
     if (end == null) {
       endWith(End.GIVEN_BACK, null);
     }
     hasEnded = true;
-    strands.signalAll();
+    branches.signalAll();
     journal.changed.signalAll();
   }
 }

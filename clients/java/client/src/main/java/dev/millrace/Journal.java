@@ -21,7 +21,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
 /**
- * The settled entries of a job in hand, which all its runs share, and the calls that add to them.
+ * The worker's copy of the journal of one job, and the calls that write to it. A journal is the
+ * broker's record of a handler's steps, sleeps, waits and calls. An entry is open until its result
+ * is known, and then settled. All calls of the handler within one delivery share the copy.
  */
 final class Journal {
   static final String HEADER = "millrace:journal";
@@ -47,7 +49,7 @@ final class Journal {
   final Held job;
   final Json json;
 
-  /** It has format 0; see {@link OldJournal}. */
+  /** An SDK of an earlier release has begun it, in format 0; see {@link OldJournal}. */
   final boolean isOld;
 
   /** In an earlier delivery, a step may have run that has no entry. */
@@ -92,7 +94,7 @@ final class Journal {
     }
   }
 
-  /** Whether the broker is known to keep none. */
+  /** Whether the broker is known to keep no journals, as Zeebe does not. */
   boolean isMissing() {
     return job.wire.getJobLeaseToken().isEmpty() && !session.options.isDry
         || session.lacksJournal();
@@ -137,7 +139,8 @@ final class Journal {
         var known = new Settled(count, revealed(entry));
         count++;
         job.unrecorded.remove(Entries.Id.of(known.entry()));
-        // Two workers can write one step under two aliases. The first counts.
+        // A codec gives a sealed name a random alias, so two workers can write one step under two
+        // aliases. The first counts.
         if (settled.putIfAbsent(Entries.Id.of(known.entry()), known) == null) {
           inOrder.add(known);
         }
@@ -146,7 +149,7 @@ final class Journal {
     }
   }
 
-  /** The entry as its handler knows it. */
+  /** Decodes the name and the texts of an entry that a codec has sealed. */
   JournalEntry revealed(JournalEntry written) {
     if (texts == null) {
       return written;
@@ -165,7 +168,7 @@ final class Journal {
     return inOrder;
   }
 
-  /** The text of an entry that only Java reads, or null. */
+  /** The text of a note, or null. Notes are extra entries in which this SDK keeps Java types. */
   String note(Entries.Id id) {
     var note = settled.get(id);
     return note == null ? null : (String) Tree.of(note.entry().getValue());
@@ -180,7 +183,7 @@ final class Journal {
     return get(EntryNames.UNDO) != null;
   }
 
-  /** How many failed tries that others follow are the last entries. */
+  /** How many of the last entries are failed tries that another try follows. */
   int retriesAtEnd() {
     var at = inOrder.size();
     while (at > 0 && Entries.isRetried(inOrder.get(at - 1).entry())) {
@@ -287,7 +290,10 @@ final class Journal {
     return hidden;
   }
 
-  /** It gives up before the timeout of the handler, whose failure would repeat the step. */
+  /**
+   * Stores the results of steps with retries. Those end before the timeout of the handler, whose
+   * failure would repeat the step.
+   */
   ResultStorage storage() {
     var left = job.run.timeLeft();
     return new ResultStorage(
@@ -346,7 +352,7 @@ final class Journal {
         || problem.code().concernsOneCall() && problem.code() != ErrorCode.CANCELLED;
   }
 
-  /** A job that has come again meanwhile has woken already. */
+  /** Notes that the job is parked, unless it has woken and come again before this answer. */
   private WriteJournalResponse noteParking(ActivatedJob wire, WriteJournalResponse answer) {
     if (!answer.getParked()) {
       return answer;

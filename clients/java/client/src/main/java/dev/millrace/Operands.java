@@ -25,7 +25,7 @@ final class Operands<T> {
 
   private final Execution execution;
   private final Journal journal;
-  private final Strand parent;
+  private final Branch parent;
   private final List<Callable<? extends T>> codes;
 
   /** Its name in the journal; null for {@code all}. */
@@ -33,12 +33,12 @@ final class Operands<T> {
 
   private final int beganAfter;
   private final Map<String, String> logContext = MDC.getCopyOfContextMap();
-  private final List<Strand> strands = new ArrayList<>();
+  private final List<Branch> branches = new ArrayList<>();
   private final List<T> results;
   private int missing;
   private Throwable thrown;
 
-  Operands(Execution execution, Strand parent, List<Callable<? extends T>> codes, String race) {
+  Operands(Execution execution, Branch parent, List<Callable<? extends T>> codes, String race) {
     this.execution = execution;
     this.journal = execution.journal;
     this.parent = parent;
@@ -76,15 +76,15 @@ final class Operands<T> {
     journal.lock.lock();
     try {
       for (var code : codes) {
-        var index = strands.size();
-        var strand =
-            new Strand(
+        var index = branches.size();
+        var branch =
+            new Branch(
                 parent, isRecorded() ? race : null, formOf(code), journal.lock.newCondition());
-        strand.start = () -> work(strand, index);
-        strands.add(strand);
+        branch.start = () -> work(branch, index);
+        branches.add(branch);
       }
-      execution.strands.putFirst(strands);
-      execution.rest(parent, null);
+      execution.branches.putFirst(branches);
+      execution.awaitTurn(parent, null);
     } finally {
       journal.lock.unlock();
     }
@@ -99,14 +99,14 @@ final class Operands<T> {
     return !journal.isOld;
   }
 
-  private Strand.Form formOf(Callable<?> code) {
+  private Branch.Form formOf(Callable<?> code) {
     if (race == null) {
-      return Strand.Form.FUNCTION;
+      return Branch.Form.FUNCTION;
     }
     if (code instanceof Operand<?> operand) {
-      return operand.label == null ? Strand.Form.SINGLE : Strand.Form.FUNCTION;
+      return operand.label == null ? Branch.Form.SINGLE : Branch.Form.FUNCTION;
     }
-    return Strand.Form.UNDECLARED;
+    return Branch.Form.UNDECLARED;
   }
 
   private String labelOf(int index) {
@@ -115,51 +115,51 @@ final class Operands<T> {
         : Integer.toString(index);
   }
 
-  private void work(Strand strand, int index) {
-    journal.locked(() -> execution.strands.add(strand, Thread.currentThread()));
+  private void work(Branch branch, int index) {
+    journal.locked(() -> execution.branches.add(branch, Thread.currentThread()));
     T result = null;
     Throwable failure = null;
     try {
       result = Threads.withLogContext(logContext, codes.get(index));
-    } catch (Throwable e) { // NOPMD - The strand that waits for the operands throws it.
+    } catch (Throwable e) { // NOPMD - The branch that waits for the operands throws it.
       failure = e;
     }
     journal.lock.lock();
     try {
-      execution.check(strand);
-      end(strand, index, result, failure);
+      execution.check(branch);
+      end(branch, index, result, failure);
     } catch (RunEnded | InterruptedException ignored) {
       // It has lost, or the execution has ended.
     } finally {
-      execution.strands.remove(strand);
+      execution.branches.remove(branch);
       journal.lock.unlock();
     }
   }
 
-  private void end(Strand strand, int index, T result, Throwable failure)
+  private void end(Branch branch, int index, T result, Throwable failure)
       throws InterruptedException {
-    var isDecided = strand.form == Strand.Form.SINGLE && strand.hasOperation;
+    var isDecided = branch.form == Branch.Form.SINGLE && branch.hasOperation;
     // Any other error may be gone in the next attempt, so it must not decide the race for good.
     var mayWin = failure == null || failure instanceof StepFailed || failure instanceof BpmnError;
     var wins = race != null && (isDecided || mayWin);
     if (wins && !isDecided && isRecorded()) {
-      execution.await(endOf(strand, index, failure));
+      execution.await(endOf(branch, index, failure));
     }
     results.set(race == null ? index : 0, result);
     thrown = failure;
     missing--;
     if (missing == 0 || failure != null) {
-      for (var other : strands) {
+      for (var other : branches) {
         other.isDropped = true;
-        other.isBeaten = wins && !other.equals(strand);
+        other.hasLost = wins && !other.equals(branch);
       }
       execution.dropLosers();
-      execution.strands.putFirst(List.of(parent));
+      execution.branches.putFirst(List.of(parent));
     }
   }
 
   /** The entry that says that a function has ended. The first in the journal wins. */
-  private Request endOf(Strand strand, int index, Throwable failure) {
+  private Request endOf(Branch branch, int index, Throwable failure) {
     var id = new Entries.Id(EntryKind.ENTRY_KIND_STEP, race + "[" + labelOf(index) + "]", 1);
     var step = StepEntry.newBuilder();
     if (failure != null) {
@@ -167,7 +167,7 @@ final class Operands<T> {
       var bare = failure instanceof BpmnError error ? new BpmnError(error.getCode()) : failure;
       step.setFailure(Entries.failure(journal.json, bare, true).getFailure());
     }
-    var request = new Request(strand, id, beganAfter);
+    var request = new Request(branch, id, beganAfter);
     request.decides = true;
     request.parts = List.of(NewEntry.newBuilder().setStep(step));
     return request;

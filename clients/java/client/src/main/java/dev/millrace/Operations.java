@@ -17,8 +17,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The calls of one execution of a handler. Only the strand whose turn it is gets past {@link
- * #enter}, so it reads and writes values without the lock of the journal. Each key may be null.
+ * Implements {@code job.step}, {@code job.call} and the other durable operations for one execution
+ * of a handler. It checks their arguments, names their journal entries, waits for those, and turns
+ * them into results or errors.
+ *
+ * <p>Only the branch whose turn it is gets past {@link #enter}, so it reads and writes values
+ * without the lock of the journal. Each {@code key} may be null.
  */
 final class Operations {
   private static final String NESTED =
@@ -44,7 +48,7 @@ final class Operations {
 
   private final Map<Entries.Id, Boolean> patches = new HashMap<>();
 
-  /** The entries of the errors that the handler has got. */
+  /** For each error that the handler has received, the entry that it came from. */
   private final Map<Throwable, Entries.Id> failures = new IdentityHashMap<>();
 
   private volatile boolean hasReturned;
@@ -71,7 +75,7 @@ final class Operations {
 
   <T> T step(StepCall<T> call) throws InterruptedException {
     var label = "the step '" + call.name() + "'";
-    var strand = operation(label);
+    var branch = operation(label);
     var first = unique(label, EntryKind.ENTRY_KIND_STEP, call.name(), call.key());
     var name = first.name();
     if (call.discardsFuture()) {
@@ -82,10 +86,10 @@ final class Operations {
     }
     var tries = new Tries<>(journal, call, handler.jobId() + ":" + name + ":" + first.occurrence());
     var beganAfter = execution.given();
-    var entry = tryOnce(strand, first, beganAfter, tries);
+    var entry = tryOnce(branch, first, beganAfter, tries);
     while (isRetried(entry, name, tries)) {
-      pause(new Request(strand, next(EntryKind.ENTRY_KIND_SLEEP, name), beganAfter), entry, tries);
-      entry = tryOnce(strand, next(EntryKind.ENTRY_KIND_STEP, name), beganAfter, tries);
+      pause(new Request(branch, next(EntryKind.ENTRY_KIND_SLEEP, name), beganAfter), entry, tries);
+      entry = tryOnce(branch, next(EntryKind.ENTRY_KIND_STEP, name), beganAfter, tries);
     }
     var last = entry;
     if (last.hasFailure()) {
@@ -103,7 +107,7 @@ final class Operations {
     return valueOf(call.name(), last, locked(() -> StepResults.typeOf(journal, last, call.type())));
   }
 
-  /** The journal says whether another try follows, so other attempts do not change the past. */
+  /** The journal says whether another try follows, so other attempts do not change a replay. */
   private boolean isRetried(JournalEntry entry, String name, Tries<?> tries)
       throws InterruptedException {
     return old == null
@@ -112,10 +116,10 @@ final class Operations {
             () -> old.isRetried(entry, nextPause(name), tries.count < tries.call.options().tries));
   }
 
-  private JournalEntry tryOnce(Strand strand, Entries.Id id, int beganAfter, Tries<?> tries)
+  private JournalEntry tryOnce(Branch branch, Entries.Id id, int beganAfter, Tries<?> tries)
       throws InterruptedException {
     var request =
-        new Request(strand, old == null ? id : locked(() -> old.latestOf(id)), beganAfter);
+        new Request(branch, old == null ? id : locked(() -> old.latestOf(id)), beganAfter);
     tries.count++;
     request.code = () -> tries.run(request.id);
     request.hasUndo = tries.call.undo() != null;
@@ -150,22 +154,22 @@ final class Operations {
   <T> T await(EntryKind kind, String name, String key, Type type, Supplier<NewEntry.Builder> make)
       throws InterruptedException {
     var label = new Entries.Id(kind, name, 0).label();
-    var strand = operation(label);
+    var branch = operation(label);
     var id =
         kind == EntryKind.ENTRY_KIND_SLEEP
             ? next(kind, checked(label, () -> EntryNames.of(name, key)))
             : unique(label, kind, name, key);
-    return valueOf(name, open(strand, id, () -> List.of(make.get())), type);
+    return valueOf(name, open(branch, id, () -> List.of(make.get())), type);
   }
 
   /** The call of one job. {@code undo} may be null. */
   <T> T call(String name, String key, Type type, Supplier<NewEntry.Builder> make, CallUndo<T> undo)
       throws InterruptedException {
     var label = "the call '" + name + "'";
-    var strand = operation(label);
+    var branch = operation(label);
     var id = unique(label, EntryKind.ENTRY_KIND_CALL, name, key);
     noteUndo(id, undo, type, entry -> !entry.hasFanOut());
-    return valueOf(name, open(strand, id, () -> withUndo(undo, List.of(make.get()))), type);
+    return valueOf(name, open(branch, id, () -> withUndo(undo, List.of(make.get()))), type);
   }
 
   private static List<NewEntry.Builder> withUndo(CallUndo<?> undo, List<NewEntry.Builder> parts) {
@@ -186,10 +190,10 @@ final class Operations {
   Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
     var label = "a receive";
-    var strand = operation(label);
+    var branch = operation(label);
     var sorted = checked(label, () -> EntryNames.sorted(names));
     var id = next(EntryKind.ENTRY_KIND_WAIT, checked(label, () -> EntryNames.receive(sorted)));
-    var entry = open(strand, id, () -> List.of(Entries.receive(sorted, timeout)));
+    var entry = open(branch, id, () -> List.of(Entries.receive(sorted, timeout)));
     if (entry.hasFailure()) {
       throw errorOf(id.name(), entry, null);
     }
@@ -201,11 +205,11 @@ final class Operations {
   <O> List<CallOutcome<O>> callAll(String name, String key, CallAll<O> call, CallUndo<O> undo)
       throws InterruptedException {
     var label = "the call '" + name + "'";
-    var strand = operation(label);
+    var branch = operation(label);
     var id = unique(label, EntryKind.ENTRY_KIND_CALL, name, key);
     int digest = checked(label, call::digest);
     noteUndo(id, undo, call.resultType(), one -> call.fits(one, digest));
-    var entry = open(strand, id, () -> withUndo(undo, call.parts(digest)));
+    var entry = open(branch, id, () -> withUndo(undo, call.parts(digest)));
     if (entry.hasFailure()) {
       throw errorOf(name, entry, null);
     }
@@ -235,7 +239,7 @@ final class Operations {
 
   boolean patched(String name, String key, boolean isDeprecated) throws InterruptedException {
     var label = "the patch '" + name + "'";
-    var strand = enter(label);
+    var branch = enter(label);
     var ownKey = old == null ? key : null;
     var whole =
         checked(label, () -> EntryNames.of(EntryNames.PATCH + EntryNames.of(name, ownKey), null));
@@ -244,7 +248,7 @@ final class Operations {
       if (!locked(() -> old.takesPatch(id))) {
         return isDeprecated;
       }
-      open(strand, id, () -> List.of(Entries.patch(isDeprecated)));
+      open(branch, id, () -> List.of(Entries.patch(isDeprecated)));
       return true;
     }
     var marker = new Entries.Id(EntryKind.ENTRY_KIND_STEP, whole, 1);
@@ -252,32 +256,33 @@ final class Operations {
         () -> patches.computeIfAbsent(marker, id -> execution.takesPatch(id, isDeprecated)));
   }
 
-  <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
-    var strand = fork("job.all");
-    return checked("job.all", () -> new Operands<T>(execution, strand, branches, null).checked())
+  <T> List<T> all(List<Callable<? extends T>> codes) throws Exception {
+    var branch = fork("job.all");
+    return checked("job.all", () -> new Operands<T>(execution, branch, codes, null).checked())
         .run();
   }
 
-  <T> T race(List<Callable<? extends T>> branches) throws Exception {
-    var strand = fork("job.race");
-    // Unlike a count of all races, its place stays when the code before it changes.
+  <T> T race(List<Callable<? extends T>> codes) throws Exception {
+    var branch = fork("job.race");
+    // A race is named by its position in the journal. Unlike a count of all races, that stays the
+    // same when earlier code changes.
     var place = "millrace:race:" + execution.given();
     var race = place + "." + next(EntryKind.ENTRY_KIND_STEP, place).occurrence();
-    return checked("job.race", () -> new Operands<T>(execution, strand, branches, race).checked())
+    return checked("job.race", () -> new Operands<T>(execution, branch, codes, race).checked())
         .run()
         .get(0);
   }
 
   /** Sends a sleep, wait or call unless the journal has it, and waits for its turn. */
-  private JournalEntry open(Strand strand, Entries.Id id, Supplier<List<NewEntry.Builder>> make)
+  private JournalEntry open(Branch branch, Entries.Id id, Supplier<List<NewEntry.Builder>> make)
       throws InterruptedException {
-    var request = new Request(strand, id, execution.given());
+    var request = new Request(branch, id, execution.given());
     // A replay must not store the variables of a call again.
     if (id.kind() != EntryKind.ENTRY_KIND_CALL || isNew(id)) {
       request.parts = checked(id.label(), make);
       request.messages = Entries.messagesOf(id, request.parts.get(0));
     }
-    if (!request.messages.isEmpty() && strand.isUndeclared()) {
+    if (!request.messages.isEmpty() && branch.isUndeclared()) {
       refuseUnlessOld(id.label(), UNDECLARED);
     }
     var missed =
@@ -296,21 +301,21 @@ final class Operations {
     return entry;
   }
 
-  private Strand operation(String label) throws InterruptedException {
-    var strand = enter(label);
-    refuseInSingle(label, strand, strand.hasOperation);
-    strand.hasOperation = true;
-    return strand;
+  private Branch operation(String label) throws InterruptedException {
+    var branch = enter(label);
+    refuseInSingle(label, branch, branch.hasOperation);
+    branch.hasOperation = true;
+    return branch;
   }
 
-  private Strand fork(String label) throws InterruptedException {
-    var strand = enter(label);
-    refuseInSingle(label, strand, true);
-    return strand;
+  private Branch fork(String label) throws InterruptedException {
+    var branch = enter(label);
+    refuseInSingle(label, branch, true);
+    return branch;
   }
 
-  private void refuseInSingle(String label, Strand strand, boolean isMoreThanOne) {
-    if (strand.form == Strand.Form.SINGLE && isMoreThanOne) {
+  private void refuseInSingle(String label, Branch branch, boolean isMoreThanOne) {
+    if (branch.form == Branch.Form.SINGLE && isMoreThanOne) {
       var problem = "Operand.single makes one step, sleep, wait or call. Use Operand.function";
       refuseUnlessOld(label, problem);
     }
@@ -323,19 +328,19 @@ final class Operations {
     journal.locked(() -> old.tolerate(label, problem));
   }
 
-  /** Returns the strand of this thread, if that may go on. */
-  private Strand enter(String label) throws InterruptedException {
+  /** Returns the branch of this thread, if that may go on. */
+  private Branch enter(String label) throws InterruptedException {
     journal.lock.lock();
     try {
       execution.open();
-      var strand = execution.strands.current();
+      var branch = execution.branches.current();
       // A step of a branch that stands still goes on, and its misuse must not become its failure.
-      execution.check(strand == null || strand.isInStep ? execution.strands.root : strand);
-      if (strand == null || strand.isInStep) {
+      execution.check(branch == null || branch.isInStep ? execution.branches.root : branch);
+      if (branch == null || branch.isInStep) {
         execution.drop(step -> true);
-        throw refuse(JobFailure.refused(label, strand == null ? OWN_THREAD : NESTED), false);
+        throw refuse(JobFailure.refused(label, branch == null ? OWN_THREAD : NESTED), false);
       }
-      return strand;
+      return branch;
     } finally {
       journal.lock.unlock();
     }
@@ -379,7 +384,7 @@ final class Operations {
     return error;
   }
 
-  /** Another worker may be able to read a stored result. */
+  /** Decodes a stored result. If that fails, the run is left to a worker that can. */
   private <T> T read(String name, Supplier<T> make) {
     return orRefuse("the result of '" + name + "'", make, true);
   }
@@ -396,7 +401,11 @@ final class Operations {
     }
   }
 
-  /** The handler does not get the failure: it would take it for that of a step. */
+  /**
+   * Ends the execution, and returns the error that unwinds the handler. The handler does not get
+   * the failure itself, which it could catch as that of a step. If {@code isUnfit}, or if entries
+   * are unread, the run is handed back for a worker with other code.
+   */
   private RunEnded refuse(Exception failure, boolean isUnfit) {
     journal.locked(
         () -> {
@@ -476,8 +485,8 @@ final class Operations {
   boolean isPaused() {
     journal.lock.lock();
     try {
-      var strand = execution.strands.current();
-      return strand != null && !strand.isLive() || execution.isPaused();
+      var branch = execution.branches.current();
+      return branch != null && !branch.isLive() || execution.isPaused();
     } finally {
       journal.lock.unlock();
     }
@@ -492,8 +501,8 @@ final class Operations {
     return execution.refusal == null && old != null ? old.refusalOfNewRun() : execution.refusal;
   }
 
-  /** Whether a last failure says nothing against the run, which must then not end or be undone. */
+  /** Whether the failure of the last attempt may be a bug, which must not end or undo the run. */
   boolean isCodeAtFault(Throwable failure) {
-    return execution.isAtStake && (hasReturned || !JobFailure.isPermanent(failure));
+    return execution.needsIncident && (hasReturned || !JobFailure.isPermanent(failure));
   }
 }

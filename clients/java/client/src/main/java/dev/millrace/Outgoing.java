@@ -19,10 +19,10 @@ final class Outgoing {
   /** A step may cause the message of a wait, or depend on a patch, so it starts after the write. */
   boolean holdsSteps;
 
-  /** When a worker that waits for news writes again. */
+  /** When the worker next polls for settled entries, by {@link System#nanoTime}. */
   long pollAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(POLL_MAX_MS);
 
-  /** The handler has stayed, and has got no slot to go on in. */
+  /** The handler has lent its slot while it waited in memory, and has got none back. */
   boolean lacksSlot;
 
   private final Journal journal;

@@ -4,9 +4,9 @@ import dev.millrace.contract.v1.NewEntry;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** An entry that a strand waits for. The journal locks it. */
+/** An entry that a branch of the handler waits for. The lock of the journal guards it. */
 final class Request {
-  final Strand strand;
+  final Branch branch;
   final Entries.Id id;
 
   /** How many settled entries the handler had been given when it made the operation. */
@@ -21,22 +21,22 @@ final class Request {
   /** The messages that it can take. */
   List<String> messages = List.of();
 
-  /** Runs a try of a step, and returns its entry behind any notes. Null for anything else. */
+  /** Runs a try of a step, and returns the entries to write. Null for anything but a step. */
   Supplier<List<NewEntry>> code;
 
   boolean hasUndo;
 
-  /** Its strand is to run the code. */
+  /** Its branch is to run the code. */
   boolean isDue;
 
   /** The result of the code is not wanted any more. */
   boolean isAborted;
 
-  Request(Strand strand, Entries.Id id, int beganAfter) {
-    this.strand = strand;
+  Request(Branch branch, Entries.Id id, int beganAfter) {
+    this.branch = branch;
     this.id = id;
     this.beganAfter = beganAfter;
-    decides = strand.form == Strand.Form.SINGLE;
+    decides = branch.form == Branch.Form.SINGLE;
   }
 
   boolean isStep() {
@@ -48,8 +48,8 @@ final class Request {
   }
 
   void abort() {
-    if (!isAborted && strand.isInStep) {
-      strand.thread.interrupt();
+    if (!isAborted && branch.isInStep) {
+      branch.thread.interrupt();
     }
     isAborted = true;
   }
@@ -58,7 +58,7 @@ final class Request {
     var stamped = entry.toBuilder().setBeganAfter(beganAfter);
     var isRetried =
         entry.getStep().hasFailure() && Entries.retryMark(true).equals(entry.getStep().getValue());
-    var race = strand.inRaces(decides && !isRetried && entry.getName().equals(id.name()));
+    var race = branch.inRaces(decides && !isRetried && entry.getName().equals(id.name()));
     return (race.getNamesCount() == 0 ? stamped : stamped.setRace(race)).build();
   }
 }

@@ -1,6 +1,10 @@
 package dev.millrace;
 
-/** Keeps a waiting handler in the worker. It is called without the lock of the journal. */
+/**
+ * Keeps a waiting handler in memory for a moment before its job is parked, which can save a replay.
+ * The broker holds the parking write for so long, and other jobs can use the handler's slot. It is
+ * called without the lock of the journal.
+ */
 final class Staying {
   /** Staying may use up one in so many parts of the task's timeout and lifetime. */
   static final int PARTS = 10;
@@ -28,7 +32,7 @@ final class Staying {
     }
   }
 
-  /** False if the handler needs a slot and gets none. */
+  /** Takes a slot again after the wait. False if the handler needs one and gets none. */
   static boolean end(Session session, Held job) {
     session.lock.lock();
     try {

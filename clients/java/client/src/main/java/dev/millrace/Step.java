@@ -31,8 +31,8 @@ public record Step(String id) {
   }
 
   /**
-   * Takes back a finished step or call. It runs at least once, and must wait for its own work, as an {@link
-   * Action} must.
+   * Takes back a finished step or call. It runs at least once, and must wait for its own work, as
+   * an {@link Action} must.
    *
    * @param <T> the type of its result
    */

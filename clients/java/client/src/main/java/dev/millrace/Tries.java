@@ -72,7 +72,10 @@ final class Tries<T> {
     return call.options().backoff(Duration.ofMillis(from), Duration.ofMillis(Math.max(from, toMs)));
   }
 
-  /** Returns the entry of a try behind its notes. Throws for what cannot be written. */
+  /**
+   * Runs one try, and returns its entry, perhaps after an entry with the Java type of its result.
+   * Throws for a result that cannot be written.
+   */
   List<NewEntry> run(Entries.Id id) {
     var beganAt = System.nanoTime();
     Object value = null;

@@ -127,7 +127,7 @@ final class Undoing {
     var tries = undo.tries();
     var isStep = entry.getKind() == EntryKind.ENTRY_KIND_STEP;
     var type = isStep ? StepResults.typeOf(journal, entry, tries.call.type()) : tries.call.type();
-    var thrown = execution.inStep(execution.strands.root, () -> tries.undo(entry, type));
+    var thrown = execution.inStep(execution.branches.root, () -> tries.undo(entry, type));
     if (execution.end != null) {
       return;
     }

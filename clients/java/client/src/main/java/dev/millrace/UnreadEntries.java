@@ -6,7 +6,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The entries that the handler has not asked for. With one, it cannot account for the journal. */
+/**
+ * The entries of a journal that the replayed handler has not asked for yet. While there is one,
+ * nothing new may start, because the code may differ from that which wrote the journal.
+ */
 final class UnreadEntries {
   private final Set<Entries.Id> unread = new LinkedHashSet<>();
   private final Set<Entries.Id> asked = new HashSet<>();

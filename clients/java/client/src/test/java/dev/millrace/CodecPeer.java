@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes and reads values for the other SDKs. test/conformance/languages/codec-pairs.ts describes its lines.
+ * Writes and reads values for the other SDKs. test/conformance/languages/codec-pairs.ts describes
+ * its lines.
  */
 final class CodecPeer {
   private CodecPeer() {}

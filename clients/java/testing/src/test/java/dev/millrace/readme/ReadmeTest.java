@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs the examples of README.md that the site shows as tabs. test/repository/site.test.ts keeps the
- * copies equal.
+ * Runs the examples of README.md that the site shows as tabs. test/repository/site.test.ts keeps
+ * the copies equal.
  */
 @SuppressWarnings("PMD.CloseResource") // The broker closes its client.
 class ReadmeTest {

@@ -292,7 +292,8 @@ class RunsTest {
   void messagesOutliveARestart() {
     one.deploy(
         job -> {
-          var sum = (Integer) job.<Map<String, Object>>variables(Map.class).getOrDefault("value", 0);
+          var sum =
+              (Integer) job.<Map<String, Object>>variables(Map.class).getOrDefault("value", 0);
           var message = job.receive(List.of("end", "add"), null).orElseThrow();
           return "end".equals(message.name())
               ? new Count(sum)

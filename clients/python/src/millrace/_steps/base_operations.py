@@ -1,4 +1,8 @@
-"""The uses of one run of a handler, as far as they are the same in a worker and in `make_job`."""
+"""The durable operations of a handler, as far as a worker and the test kit share them.
+
+This checks their arguments, names their journal entries, and turns entries into results. A subclass
+says where the entries come from.
+"""
 
 import abc
 import asyncio
@@ -20,7 +24,7 @@ from millrace._steps.groups import (
     current_branch,
 )
 from millrace._steps.names import CALL, RESTART, STEP, WAIT, EntryId, entry_name, kind_of
-from millrace._steps.refusal import DepartureError, MisuseError, checked
+from millrace._steps.refusal import MismatchError, MisuseError, checked
 from millrace._unopened import MEMBER, without_envelopes
 from millrace.errors import NonRetryableError
 from millrace.jobs import NewJob
@@ -39,17 +43,17 @@ if TYPE_CHECKING:
     from millrace.steps import RunningStep
 
 _WITHOUT_ENTRY = frozenset({"patch", "all", "race"})
-"""No entry ends such a use, so as an operand it counts as a function."""
+"""These have no entry that could decide a race, so as operands they count as functions."""
 
 
 class Named(NamedTuple):
-    """Who makes a use, and under which name."""
+    """One operation: who makes it, and under which name."""
 
     caller: Caller
     branch: Branch
     bare: str
     name: str
-    """With the key."""
+    """The name of its entry: `bare`, which the handler has given, with the key."""
     label: str
     """Names it in a message."""
 
@@ -58,11 +62,11 @@ class Named(NamedTuple):
         return self._replace(bare=name, name=name)
 
 
-class Uses(abc.ABC):
-    """`awaited` and `blocking` serve any thread. The rest runs in the worker's loop."""
+class BaseOperations(abc.ABC):
+    """Any thread may call `awaited` and `blocking`. All else runs in the worker's event loop."""
 
     keeps_text = False
-    """For the values of the journal: see `in_standard_form`."""
+    """Whether the journal has values such as dates in the text forms of earlier releases."""
     _on_exhausted: OnExhausted = "fail"
     """The default of `call` and `enqueue`."""
 
@@ -88,30 +92,30 @@ class Uses(abc.ABC):
         """Look at an undo at the moment when the handler passes it, in its task or thread."""
 
     def awaited(self, kind: str, name: str, key: object, *given: Any) -> Coroutine[Any, Any, Any]:
-        """Return a use, which begins when it is awaited."""
+        """Return an operation, which begins when it is awaited."""
         token = object()
 
-        async def use() -> Any:
+        async def perform() -> Any:
             self._unstarted.pop(token, None)
             caller = LoopCaller(self._loop)
-            return await caller.wait(self._use(caller, kind, name, key, given))
+            return await caller.wait(self._perform(caller, kind, name, key, given))
 
-        coroutine = use()
+        coroutine = perform()
         self._unstarted[token] = (kind, name, coroutine)
         return coroutine
 
     def blocking(self, kind: str, name: str, key: object, *given: Any) -> Any:
-        """Make a use, and block this thread until its end."""
+        """Make an operation, and block this thread until its end."""
         if running_loop() is self._loop:
             raise NonRetryableError(
                 f"Expected {label_of(kind, name)} in a thread, but job.sync would block the event "
                 "loop. In an async function, leave out 'sync' and await it"
             )
         caller = ThreadCaller(self._loop, threading.current_thread())
-        return caller.wait(self._use(caller, kind, name, key, given))
+        return caller.wait(self._perform(caller, kind, name, key, given))
 
     def _admit(self, named: Named) -> None:  # noqa: B027 - optional
-        """Note a new use, or raise."""
+        """Note a new operation, or raise."""
 
     @abc.abstractmethod
     async def _refuse(self, named: Named, error: MisuseError, *, is_nested: bool) -> NoReturn:
@@ -133,7 +137,7 @@ class Uses(abc.ABC):
     async def _fork(
         self, named: Named, operands: Mapping[str, Any], plain: set[object], *, is_race: bool
     ) -> Any:
-        """Run a group."""
+        """Run the operands of `job.all` or `job.race`. `plain` are those that are one operation."""
 
     @abc.abstractmethod
     async def _start_run(self, job: NewJob) -> int:
@@ -141,7 +145,7 @@ class Uses(abc.ABC):
 
     @abc.abstractmethod
     def _outcomes(self, entry: pb.JournalEntry) -> Sequence[pb.JournalEntry]:
-        """Return those of a fan-out that was just handed over."""
+        """Return the outcomes of the children of a `call_all` whose entry has just arrived."""
 
     def _note_call(  # noqa: B027 - optional
         self, named: Named, asked: pb.NewEntry, job: object, undo: Callable[..., object] | None
@@ -163,7 +167,7 @@ class Uses(abc.ABC):
                 "key, such as key=order.id"
             )
 
-    async def _use(
+    async def _perform(
         self, caller: Caller, kind: str, name: str, key: object, given: tuple[Any, ...]
     ) -> Any:
         is_nested, task = inside_step.get() is self, asyncio.current_task()
@@ -244,7 +248,7 @@ class Uses(abc.ABC):
         self._note_call(named, asked, job, options.get("undo"))
         entry = await self._open(named, asked)
         if entry.HasField("fan_out"):
-            raise DepartureError("The journal has it as call_all. Guard that with job.patched")
+            raise MismatchError("The journal has it as call_all. Guard that with job.patched")
         return self._as_declared(job, self._result_of(named, entry))
 
     async def _call_all(
@@ -259,7 +263,7 @@ class Uses(abc.ABC):
         self._result_of(named, entry)
         if not calls.has_same_inputs(asked, entry):
             now, then = asked.call_all, entry.fan_out
-            raise DepartureError(
+            raise MismatchError(
                 f"Its {now.total} inputs are not the {then.total} with which it began, so the "
                 "outcomes would be mixed up. Make the inputs in a step, or sort them"
             )
@@ -267,7 +271,7 @@ class Uses(abc.ABC):
         return [self._as_declared(job, self._outcome_of(named.bare, one)) for one in outcomes]
 
     def _as_declared(self, job: object, outcome: object) -> Any:
-        with checked(DepartureError):
+        with checked(MismatchError):
             return as_declared(job, outcome, keeps_text=self.keeps_text)
 
     async def _restart(self, named: Named, variables: object) -> None:
@@ -299,7 +303,7 @@ class Uses(abc.ABC):
         self, named: Named, operands: Mapping[str, object], *, is_race: bool = False
     ) -> Any:
         made = list(self._unstarted.values())
-        plain: set[object] = {use for kind, _, use in made if kind not in _WITHOUT_ENTRY}
+        plain: set[object] = {one for kind, _, one in made if kind not in _WITHOUT_ENTRY}
         try:
             with checked():
                 check_operands(operands, is_race=is_race)
@@ -310,7 +314,7 @@ class Uses(abc.ABC):
 
 
 def label_of(kind: str, name: object) -> str:
-    """Name a use for a message."""
+    """Name an operation for a message."""
     if kind == name and kind in {"receive", "restart", "all", "race"}:
         return f"job.{kind}"
     return f"the {kind} {name[:100]!r}" if isinstance(name, str) else f"a {kind}"

@@ -1,7 +1,8 @@
-"""Knows whether a use is within `asyncio.timeout`, which parking would end without a trace.
+"""Finds out whether an operation is inside `asyncio.timeout`.
 
-asyncio cannot be asked for that. So the event loop's `call_at` is wrapped, with which a limit sets
-its timer. The operands of a group inherit the limits around it with their context.
+Parking the job would drop that limit, and each replay would begin it anew, so the worker refuses a
+wait there. asyncio has no way to ask, so this wraps the event loop's `call_at`, with which a limit
+sets its timer. The operands of `job.all` and `job.race` inherit the limits around them.
 """
 
 import asyncio
@@ -21,7 +22,7 @@ _observed: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
 
 
 def watch_limits() -> None:
-    """Note those that this task sets from now on. An interceptor's are not the handler's."""
+    """Note the time limits that this task sets from now on. Those of interceptors do not count."""
     _limits.set(())
     if (loop := asyncio.get_running_loop()) not in _observed:
         _observed.add(loop)

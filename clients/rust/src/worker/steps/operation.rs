@@ -1,4 +1,5 @@
-//! What all uses share, and the futures of sleeps, waits and patches.
+//! What the futures of all durable operations share: checking where and under which name they are made, and refusing mistakes. It also has
+//! the futures of sleeps, waits, restarts and patches.
 
 use std::fmt::Display;
 use std::future::{pending, poll_fn};
@@ -27,9 +28,9 @@ use crate::worker::signal::Signal;
 const REPEATED: &str = "the run has used this name before. Give each use its own name or key, such as keyed(name, id)";
 
 /// One call of a durable method of a job. It counts from its first poll.
-pub(super) struct Use {
+pub(super) struct Operation {
     pub(super) name: String,
-    /// Of one with a key.
+    /// The name without its key, if it has one.
     bare_name: Option<String>,
     pub(super) signal: Signal,
     /// `None` for a job that a test has made.
@@ -40,7 +41,7 @@ pub(super) struct Use {
     unpolled_since: Option<u64>,
 }
 
-impl Drop for Use {
+impl Drop for Operation {
     fn drop(&mut self) {
         // A disabled branch of `select!` is never polled either, but it lives until a later turn.
         if let (Some(replay), Some(turn)) = (&self.replay, self.unpolled_since) {
@@ -52,7 +53,7 @@ impl Drop for Use {
     }
 }
 
-/// It gets its name when it is sent. It is boxed, so that the futures of handlers stay small.
+/// The entry that opens a sleep, wait or call. It gets its name when it is sent, and is boxed so that the futures of handlers stay small.
 pub(super) fn opening(kind: Kind) -> Box<NewEntry> {
     Box::new(NewEntry { kind: Some(kind), ..Default::default() })
 }
@@ -68,7 +69,7 @@ struct Mail {
     data: Box<RawValue>,
 }
 
-impl Use {
+impl Operation {
     pub(super) fn new<T>(job: &Job<T>, name: String) -> Self {
         let replay = Replay::of(job.claim.as_ref(), &job.signal).cloned();
         let unpolled_since = replay.as_ref().map(|replay| replay.lock().turn.number);
@@ -176,7 +177,7 @@ impl Use {
         }
     }
 
-    /// In an operand that has lost, it never returns.
+    /// Checks the name of an operation and where it is made. It never returns after a mistake, or in an operand that has lost.
     async fn admit(&self) -> &Replay {
         let Some(replay) = &self.replay else { return self.refuse("a wait or a call needs a broker, or millrace::testing::TestRun").await };
         let identity = self.signal.identity();
@@ -207,7 +208,7 @@ impl Use {
         (replay, self.accepted(origin.map_err(str::to_owned)).await)
     }
 
-    /// Also checks the name. That of a sleep may repeat, because it has no result that could be mixed up.
+    /// Like `enter`, and refuses a name that was used before. That of a sleep may repeat, because it has no result that could be mixed up.
     pub(super) async fn take(&self, kind: EntryKind) -> (&Replay, Origin) {
         let (replay, origin) = self.enter().await;
         let is_refused = {
@@ -233,7 +234,7 @@ impl Use {
         }
     }
 
-    /// For code that does not fit the journal.
+    /// Stops the run because the code does not match the journal, so that it is handed back for another worker. It never returns.
     pub(super) async fn unfit<V>(&self, problem: &str) -> V {
         self.stop(problem, true).await
     }
@@ -245,7 +246,8 @@ impl Use {
         pending().await
     }
 
-    /// For misuse. The handler gets no error, which it would take for the failure of a step.
+    /// Stops the run for a mistake of the handler, and never returns. The handler gets no error, which it could take for the failure of a
+    /// step.
     pub(super) async fn refuse<V>(&self, problem: impl Display) -> V {
         let refusal = format!("the worker refused '{:.300}': {problem}", self.name);
         let Some(replay) = &self.replay else { panic!("{refusal}") };

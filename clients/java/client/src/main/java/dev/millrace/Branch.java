@@ -7,9 +7,10 @@ import java.util.concurrent.locks.Condition;
 
 /**
  * The thread of a handler, or of one operand of {@link Job#all} or {@link Job#race}. Only one runs
- * code outside of steps at a time, so a replay goes the same way. The journal locks it.
+ * code outside of steps at a time (it "has the turn"), so a replay goes the same way. The lock of
+ * the journal guards it.
  */
-final class Strand {
+final class Branch {
   /** What an operand is to its race. */
   enum Form {
     /** Its only operation decides the race. */
@@ -20,7 +21,7 @@ final class Strand {
   }
 
   /** Null for the handler itself. */
-  final Strand parent;
+  final Branch parent;
 
   /** The name of the race that it is an operand of, or null. */
   final String race;
@@ -35,7 +36,7 @@ final class Strand {
   Runnable start;
 
   /** Another operand has won its race. */
-  boolean isBeaten;
+  boolean hasLost;
 
   /** It gets no result any more, and begins nothing. */
   boolean isDropped;
@@ -45,7 +46,7 @@ final class Strand {
 
   boolean hasOperation;
 
-  Strand(Strand parent, String race, Form form, Condition signal) {
+  Branch(Branch parent, String race, Form form, Condition signal) {
     this.parent = parent;
     this.race = race;
     this.form = form;
@@ -57,7 +58,7 @@ final class Strand {
   }
 
   boolean hasLostRace() {
-    return isBeaten || parent != null && parent.hasLostRace();
+    return hasLost || parent != null && parent.hasLostRace();
   }
 
   boolean isUndeclared() {

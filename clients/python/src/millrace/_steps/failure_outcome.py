@@ -1,4 +1,9 @@
-"""Keeps a failure that is the fault of a worker or its code from ending a run with a journal."""
+"""Decides what the broker is sent when a job with a journal has failed.
+
+The fault may lie with this worker rather than with the run: its code may not match the journal, or
+it may lack a codec. Such a failure must neither end the run nor start its undos. So the run is
+handed back for another worker, or else gets an incident.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -13,11 +18,11 @@ if TYPE_CHECKING:
     from millrace._worker.outcome import Failed, Outcome
 
 _POSTPONED_MS = 5_000
-"""The wait of a job that its broker would not take back for a worker that fits."""
+"""How long a job waits if the broker will not take it back for another worker, in ms."""
 
 
-async def last_word(held: HeldJob, failure: Failed) -> Outcome:
-    """Return what is sent for a failure. A run may be left to a worker that fits."""
+async def outcome_of_failure(held: HeldJob, failure: Failed) -> Outcome:
+    """Return the outcome to send for a failure, after trying to hand the run back if that fits."""
     journal = journal_of(held)
     if isinstance(failure.cause, RetryableError) and failure.cause._lacks_code:
         held.journal = journal or Journal(held)
@@ -28,17 +33,22 @@ async def last_word(held: HeldJob, failure: Failed) -> Outcome:
         is_unreadable = is_unfit(failure.cause) and is_final(failure.cause)
         if (is_refused or is_unreadable) and await journal.hand_back(failure.message):
             return GivenBack()  # It is sent only if the job has come again before the answer.
-    spare(held, failure)
+    require_incident(held, failure)
     return failure
 
 
-def spare(held: HeldJob, failure: Failed) -> None:
-    """Ask for an incident where the last failure must neither end the run nor undo it."""
+def require_incident(held: HeldJob, failure: Failed) -> None:
+    """Change a failure into a request for an incident if it must not end or undo the run.
+
+    That is so if a result could not be stored. After the last attempt, it is also so if this worker
+    cannot read a value, or if an ordinary error, which may be a bug, came before the end of the
+    replay or would undo steps.
+    """
     if isinstance(failure.cause, NotStoredError):
         failure.retries = INCIDENT
     if failure.retries != 0 or (journal := journal_of(held)) is None:
         return
-    # An interceptor or the codec has kept the handler from its journal.
+    # Without a current attempt, an interceptor or the codec has failed before the handler began.
     is_unread = journal.is_unread or (held.current is None and journal.has_entries)
     can_undo = not journal.is_old and any(one.has_undo for one in journal.settled)
     if is_unfit(failure.cause) or ((is_unread or can_undo) and not is_final(failure.cause)):
