@@ -1,6 +1,9 @@
 /**
- * The instances that jobs call. Their parent is the element of the job, so suspensions, moves and limits of size treat them like
- * those of call activities. But their end settles an entry, and no error or escalation passes from them to that element.
+ * Ends the calls that a job's handler makes to other jobs or processes: the result or failure of the called instance settles the call's
+ * entry in the caller's journal, the record of its durable operations.
+ *
+ * The parent of a called instance is the element of the calling job, so suspensions, moves and size limits treat it like the instance of a
+ * call activity. Unlike there, no BPMN error or escalation propagates to that element.
  */
 
 import type { ElementContext } from '../processing/element-context.ts';
@@ -13,7 +16,7 @@ import type { Settlement } from './entries.ts';
 import { settleChild } from './fan-out.ts';
 import { cancelCalled, settleEntry } from './journal.ts';
 
-/** The entry that waits for an instance; undefined if no job has called it, or the job waits no more. */
+/** The open entry that waits for a called instance; undefined if no job has called the instance, or the job no longer waits. */
 export function awaitingEntry(
   p: Processing,
   instanceKey: number,
@@ -37,14 +40,14 @@ function endCall(p: Processing, called: ElementInstanceRow, settlement: () => Se
   settleCall(p, called, settlement);
 }
 
-/** Must be called before a process completes, while it has its variables. */
+/** Gives the result of a process to the job that has called it, if any. Must be called while the process still has its variables. */
 export function returnToJob(context: ElementContext): void {
   const { p, key } = context;
   context.isCalledByJob = p.state.journals.isCalled(key);
   if (context.isCalledByJob) endCall(p, context.instance, () => ({ value: resultOf(p, key, false) }));
 }
 
-/** Must be called before the termination of a process ends. */
+/** Fails the call of the job that waits for a terminated process, if any. Must be called before the termination ends. */
 export function notifyJobOfCancellation(context: ElementContext): void {
   const { p, key, instance } = context;
   context.isCalledByJob = p.state.journals.isCalled(key);
@@ -52,7 +55,7 @@ export function notifyJobOfCancellation(context: ElementContext): void {
   if (context.isCalledByJob) endCall(p, instance, () => ({ isFailed: true, failureType: 'Canceled', failureMessage }));
 }
 
-/** The instance that hands an uncaught error of an element to the job which has called it; undefined if no job waits. */
+/** The nearest instance above an element that a job has called. An uncaught error goes to that job. Undefined if no job waits. */
 export function instanceCalledByJob({ p, instance }: ElementContext): ElementInstanceRow | undefined {
   const { elements, journals } = p.state;
   if (journals.calls.size === 0) return undefined;
@@ -61,7 +64,7 @@ export function instanceCalledByJob({ p, instance }: ElementContext): ElementIns
   return row && awaitingEntry(p, row.key, row.parentElementInstanceKey) && row;
 }
 
-/** The error ends the called instance, as it would at the boundary of a call activity. */
+/** Fails the call with a BPMN error and cancels the called instance, as an error boundary event of a call activity would. */
 export function throwToJob(p: Processing, called: ElementInstanceRow, code: string, message: string, variables: string): void {
   settleCall(p, called, () => ({ value: variables, isFailed: true, failureType: 'BpmnError', failureMessage: message, failureCode: code }));
   cancelCalled(p, called.key);

@@ -1,6 +1,9 @@
 /**
- * In format 2027, a run is undone only when its canceled children have ended, because their steps may rest on its own. The entry of
- * a call closes at the cancellation, so a mark ENDING_CHILD names each child until its end.
+ * Delays the undo (the compensation of the steps) of a job until the child instances that it has called and canceled have ended, because
+ * their steps may depend on the job's own. The journal entry of a call closes at the cancellation, so an ENDING_CHILD mark tracks each
+ * child until its end. A mark is a bookkeeping row beside the entries of a journal, which workers do not replay.
+ *
+ * Old journals of format 0 (`edition` 0) do not wait for their children.
  */
 import type { Value } from '../../protocol/value-types.ts';
 import { announceJob } from '../jobs/jobs.ts';
@@ -8,7 +11,7 @@ import type { Processing } from '../processing/processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { addMark, dropMark } from './marks.ts';
 
-/** Must be called when these children of a job that goes on are canceled. */
+/** Marks canceled children as ending. Must be called when a job's children are canceled while the job itself continues. */
 export function noteCanceledChildren(p: Processing, jobKey: number, instanceKeys: readonly number[]): void {
   const { edition, mayUndo } = p.state.journals.of(jobKey);
   if (edition === 0 || !mayUndo) return;
@@ -25,7 +28,7 @@ export function awaitChildren(p: Processing, jobKey: number, job: Value<'JOB'>):
   return true;
 }
 
-/** Must be called when an instance ends that a job has called. */
+/** Removes the mark of a called instance that has ended. After the last such child, a job that waits for its undo is offered again. */
 export function noteEndOfChild(p: Processing, { key, parentElementInstanceKey }: ElementInstanceRow): void {
   const { elements, jobs, journals } = p.state;
   elements.require(parentElementInstanceKey);

@@ -1,16 +1,19 @@
-/** What all entries of a journal share: the members that name their job, and the limit of their size. */
+/**
+ * Helpers for all kinds of journal entries: the fields that name an entry's job, and the size limit of a journal. A journal records the
+ * steps, sleeps, waits and calls of a job's handler as entries, so that a replay gets their results again.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import { LOST } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
 
-/** A job brings its journal in base64, and its variables must fit into the message, too. */
+/** A worker gets the journal in base64 with the job, and the job's variables must fit into the same gRPC message. */
 const JOURNAL_BYTES_MAX = 2 * 1024 * 1024;
 
 /** How an entry has ended. */
 export type Settlement = Partial<Pick<Entry, 'value' | 'isFailed' | 'failureType' | 'failureMessage' | 'failureCode'>>;
 
-/** The members that say whose a new entry is, and when it began. */
+/** The fields that tie a new entry to its job, and its start time. */
 export function entryOfJob(
   p: Processing,
   jobKey: number,
@@ -23,7 +26,7 @@ export function journalBytesMax(p: Processing): number {
   return Math.min(JOURNAL_BYTES_MAX, Math.floor(p.config.messageBytesMax / 2));
 }
 
-/** Returns the failure that takes the place of a settlement for which the journal has no room; undefined if it has. */
+/** Returns the failure that replaces a result which would make the journal too large; undefined if the result fits. */
 export function overflowOf(p: Processing, entry: Entry, settlement: Settlement): Settlement | undefined {
   const more = entryBytes({ ...entry, ...settlement }) - entryBytes(entry);
   const max = journalBytesMax(p);

@@ -1,4 +1,7 @@
-/** The outcomes of a fan-out. `commands/journal-fan-out.ts` opens it, and starts its children. */
+/**
+ * Records the outcomes of the children of a fan-out, and stops a fan-out early. A fan-out is one journal entry that calls a child job for
+ * each of many inputs. Each child has a row of its own. `commands/journal-fan-out.ts` opens the fan-out and starts the children.
+ */
 import { splitValues } from '../../protocol/entry-values.ts';
 import { fanOutPlan, journalEntry } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -9,10 +12,10 @@ import { entryOfJob, type Settlement } from './entries.ts';
 import { type KeptChild, takeKeptChild } from './kept-child-marks.ts';
 import { dropMark } from './marks.ts';
 
-/** Of all fan-outs of one job. */
+/** Limit for the outcomes of all fan-outs of one job together. */
 const OUTCOME_BYTES_MAX = 128 * 1024 * 1024;
 
-/** The failure of all further children of a job whose outcomes have no room; undefined while they have. */
+/** The failure that every further child gets once the job's outcomes have reached their limit; undefined below it. */
 export function outcomesFull(p: Processing, jobKey: number): Settlement | undefined {
   if (p.state.journals.of(jobKey).fanOuts.sums.outcomeBytes < OUTCOME_BYTES_MAX) return undefined;
   const failureMessage = `Expected at most ${OUTCOME_BYTES_MAX} bytes of outcomes in one job, but there are more. Return smaller results.`;
@@ -22,7 +25,7 @@ export function outcomesFull(p: Processing, jobKey: number): Settlement | undefi
 /** The members of the row of the child with this index. */
 export function childOf(p: Processing, fanOut: Entry, index: number): Partial<Entry> {
   const members = { kind: 'CALL', form: 'CHILD', fanOutNumber: fanOut.fanOutNumber, occurrence: index } as const;
-  // Members behind a spread would give each child a hidden class of its own.
+  // An object spread with further fields would give each child its own hidden class in V8.
   return Object.assign(entryOfJob(p, fanOut.jobKey, fanOut), members);
 }
 
@@ -32,14 +35,14 @@ export function settleChild(p: Processing, key: number, child: Entry, settlement
   queueNextChild(p, child);
 }
 
-/** The outcome that a manual retry has kept for a child which does not run again. */
+/** The outcome that a child had before a manual retry of its caller, if the child need not run again. */
 export function keptOutcome(kept: KeptChild | undefined): Settlement | undefined {
   return kept?.result === undefined ? undefined : { ...kept.failure, value: kept.result === 'null' ? '' : kept.result };
 }
 
 /**
- * Ends an unfinished fan-out with `failure`. Unlike a withdrawal, this keeps the results of its completed children, which their undo
- * needs. The caller must load the instances of the running children first, and cancel them afterwards.
+ * Ends an unfinished fan-out with `failure`. The results of its completed children stay, because the handler needs them to undo
+ * (compensate) those children. The caller must load the instances of the running children first, and cancel them afterwards.
  */
 export function stopFanOut(p: Processing, key: number, entry: Entry, failure: Settlement): void {
   const { journals } = p.state;
@@ -57,13 +60,13 @@ export function stopFanOut(p: Processing, key: number, entry: Entry, failure: Se
   p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...entry, ...failure, ...ended });
 }
 
-/** Each child starts in a command of its own, so the engine's limits of a step apply. */
+/** Queues the command that starts the next child. With one command for each child, a large fan-out cannot exceed an engine step. */
 export function queueNextChild(p: Processing, { jobKey, fanOutNumber, processInstanceKey }: Entry): void {
   const { key } = existing(p.state.journals.of(jobKey).fanOuts.get(fanOutNumber), 'fan-out', fanOutNumber);
   p.follow('JOURNAL_ENTRY', 'CONTINUE', key, { processInstanceKey });
 }
 
-/** Writes the children in the value of an entry, which is a result of `packOutcomes`. Returns the entry of their fan-out. */
+/** Restores the child rows of a fan-out from `packed.value`, into which `packOutcomes` has serialized them. Returns the fan-out's entry. */
 export function unpackOutcomes(p: Processing, packed: Entry, fanOutNumber: number): Entry {
   const [digest, ...texts] = splitValues(packed.value);
   const entry = { ...packed, value: '', fanOutNumber, fanOut: fanOutPlan.complete({ digest: Number(digest), total: texts.length / 2 }) };

@@ -1,7 +1,9 @@
 /**
- * The open entries of a journal: how they settle, and how they end with their job. A sleep or wait has an ordinary timer or
- * subscription on the element of the job, which names the entry in `entryKey`. The losers of a race that a handler has declared settle in
- * the command of the winner, so they take no message.
+ * Settles the open entries of a journal, and withdraws them when their job ends. A journal records the steps, sleeps, waits and calls of a
+ * job's handler as entries, so that a replay gets their results again. An entry is open until it has its result, and is then settled.
+ *
+ * A sleep or wait has an ordinary timer or message subscription on the job's element, which names the entry in `entryKey`. A handler can
+ * declare that several entries race. The losers then settle in the same command as the winner, so a losing wait consumes no message.
  */
 
 import { LOST } from '../../protocol/values/journal.ts';
@@ -16,7 +18,7 @@ import { noteCanceledChildren } from './ending-children.ts';
 import { overflowOf, type Settlement } from './entries.ts';
 import { stopFanOut } from './fan-out.ts';
 
-/** Settles an open entry, and offers its job again if that is parked. */
+/** Settles an open entry. If the job is parked, that is, waits without a worker, it is offered to workers again. */
 export function settleEntry(p: Processing, key: number, entry: Entry, settlement: Settlement = {}): void {
   const { jobKey } = entry;
   if (entry.kind === 'WAIT' || (entry.dueDate >= 0 && (entry.kind === 'CALL' || settlement.isFailed === true)))
@@ -36,7 +38,7 @@ export function settleEntry(p: Processing, key: number, entry: Entry, settlement
   announceJob(p, job.value);
 }
 
-/** Must be called before the event that ends a job. Its called instances are canceled, and the job does not wait for their end. */
+/** Withdraws all open entries, and cancels the called instances without waiting for them. Must precede the event that ends the job. */
 export function withdrawEntries(p: Processing, jobKey: number): void {
   const journal = p.state.journals.of(jobKey);
   if (journal.openCount === 0) return;
@@ -47,14 +49,17 @@ export function withdrawEntries(p: Processing, jobKey: number): void {
   for (const key of called) cancelCalled(p, key);
 }
 
-/** An instance that has not begun yet finds its entry closed, and ends by itself. */
+/** Cancels a called instance. One that has not been activated yet finds its entry closed, and ends by itself. */
 export function cancelCalled(p: Processing, instanceKey: number): void {
   const called = p.state.elements.get(instanceKey);
   if (called !== undefined && called.state !== 'TERMINATING')
     p.followWhole('PROCESS_INSTANCE', 'TERMINATE_ELEMENT', called.key, instanceValue(called));
 }
 
-/** A message that is on its way to a subscription which closes is refused, and so goes to the next one. */
+/**
+ * Closes the timers and subscriptions of the entries that `closes` selects. A message on its way to such a subscription is rejected, and so
+ * goes to the next subscriber.
+ */
 function closeWaiting(p: Processing, elementInstanceKey: number, closes: (entryKey: number) => boolean): void {
   const { timers, processMessageSubscriptions: subscriptions } = p.state;
   for (const key of timers.ofElement(elementInstanceKey)) {
@@ -82,7 +87,7 @@ export function withdrawLosers(p: Processing, { jobKey, races, decidesRace }: En
     requireAll(p.state, called);
     if (journal.hasChildrenToUndo(loser)) stopFanOut(p, key, loser, LOSS);
     else if (loser.form === 'FAN_OUT') {
-      // Its inputs and outcomes go with it.
+      // Withdrawing the fan-out deletes the rows of its inputs and outcomes, too.
       p.emit('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...loser, value: '' });
       addLost(p, loser);
     } else settleEntry(p, key, { ...loser, decidesRace: false, messageNames: [] }, LOSS);
@@ -91,7 +96,7 @@ export function withdrawLosers(p: Processing, { jobKey, races, decidesRace }: En
   }
 }
 
-/** Whether a new sleep, wait or call comes too late for one of its races. */
+/** Whether a new sleep, wait or call belongs to a race that another entry has already won. */
 export function hasLost(p: Processing, { jobKey, kind, races }: Entry): boolean {
   return kind !== 'STEP' && races.some((race) => p.state.journals.of(jobKey).isDecided(race));
 }

@@ -1,6 +1,7 @@
 /**
- * Reads the marks KEPT_CHILD. Each holds what a manual retry of a run takes over from one of its children: the progress of a child that
- * runs again, or the outcome of one that does not. `runs/kept-children.ts` writes them.
+ * Reads what a failed job has saved about its child jobs, so that a manual retry continues them: the progress of a child that runs again,
+ * or the outcome of one that does not. Each child has a KEPT_CHILD mark, which `runs/kept-children.ts` writes. A mark is a bookkeeping row
+ * beside the entries of a journal, which workers do not replay.
  */
 import { keptChildName } from '../../protocol/kept-child.ts';
 import type { keptEntry } from '../../protocol/values/journal.ts';
@@ -10,20 +11,23 @@ import type { Entry } from '../state/journals.ts';
 import type { Settlement } from './entries.ts';
 import { dropMark } from './marks.ts';
 
-/** The value of a mark. That of a child which was undone has only its target and its messages. */
+/** The JSON value of a mark. A child whose steps were undone starts afresh, so it has only its `target` and its received messages. */
 export interface KeptChild {
   readonly target?: string;
   readonly jobId?: string;
-  /** After a restart, the journal does not belong to the input of the call. */
+  /** Set if the child has restarted itself with a new input, because its journal then belongs to that input and not to the call's. */
   readonly input?: string;
   readonly checkpoint?: string;
   readonly journal?: readonly Partial<typeof keptEntry.initial>[];
-  /** These two are of a child of a fan-out that does not run again. `result` is JSON text, and `null` if there is none. */
+  /**
+   * `failure` and `result` are set for a child of a fan-out (one call with many inputs) that does not run again. `result` is JSON text, and
+   * `null` if the child returned nothing.
+   */
   readonly failure?: Settlement;
   readonly result?: string;
 }
 
-/** `row` is a call, or a child of a fan-out. */
+/** The name of a child's mark. `row` is the entry of a single call, or the row of one child of a fan-out. */
 export function nameOfChild({ state: { journals } }: Processing, row: Entry): string {
   if (row.form !== 'CHILD') return keptChildName(row);
   const { key } = existing(journals.of(row.jobKey).fanOuts.get(row.fanOutNumber), 'fan-out', row.fanOutNumber);

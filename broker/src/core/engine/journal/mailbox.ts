@@ -1,4 +1,11 @@
-/** Gives the messages of a run to its receives. In format 0, no worker says that a receive has lost a race, so timing decides that. */
+/**
+ * The mailbox of a run (the process instance of an enqueued job): stores the messages that are sent to the run, and delivers them to the
+ * `receive` operations of its handler, which are open entries in the job's journal.
+ *
+ * A handler may race a receive against other operations, and a receive that has lost must not consume a message. Workers declare their
+ * races in today's journals. Old journals of format 0 (`edition` 0) lack that, so the order and the times of their entries decide who has
+ * lost.
+ */
 
 import { messageDataIn, messageNameIn, messageValue, publishedName } from '../../protocol/entry-values.ts';
 import { NO_KEY } from '../../protocol/key.ts';
@@ -10,21 +17,21 @@ import type { Entry } from '../state/journals.ts';
 import { entryOfJob, overflowOf } from './entries.ts';
 import { settleEntry } from './journal.ts';
 
-/** Workers round the duration of a step, ms. */
+/** Tolerance in milliseconds, because workers round the duration of a step. */
 const ROUNDING_MS = 2;
-/** From this occurrence on, a step is a note of a codec or an SDK about another entry. */
+/** A step entry with this occurrence number or a higher one is metadata that a codec or an SDK has written about another entry. */
 const NOTE_OCCURRENCE = 1_000_000;
 const LOST_MESSAGE =
   'Another branch went on while this receive waited, so it counts as the loser of a race, even if all branches are awaited. ' +
   'It has taken no message. Receive after the other branches, since the mailbox keeps messages, or catch Lost and receive again.';
 
-/** `members` say whose it is, and have its value. */
+/** Puts a message into the mailbox. `members` name the job that it belongs to, and hold the message in `value`. */
 export function storeMessage(p: Processing, key: number, members: Partial<Entry>): void {
   const name = messageNameIn(members.value ?? '') ?? '';
   p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...members, name, kind: 'WAIT', form: 'MESSAGE', occurrence: 1, order: -1, endTime: p.nowMs });
 }
 
-/** Returns the messages that these entries have taken to their places in the mailbox. */
+/** Returns the messages that these entries have consumed to the mailbox. Each gets its former key if it had one, which keeps the order. */
 export function putBack(p: Processing, entries: readonly Entry[]): void {
   for (const entry of entries) {
     const value = entry.form === 'RECEIVE' && entry.takenKey >= 0 ? entry.value : publishedMessageOf(p, entry);
@@ -33,13 +40,13 @@ export function putBack(p: Processing, entries: readonly Entry[]): void {
   }
 }
 
-/** The published message that a wait has taken, as a mailbox keeps it. Undefined for any other entry. */
+/** The published BPMN message that a wait has consumed, in the form in which a mailbox stores it. Undefined for any other entry. */
 export function publishedMessageOf(p: Processing, entry: Entry): string | undefined {
   const hasMessage = entry.kind === 'WAIT' && entry.form === 'PLAIN' && !entry.isFailed && entry.value !== '' && entry.target !== '';
   return hasMessage && p.state.partition.level >= EARLY_LEVEL ? messageValue(publishedName(entry), entry.value) : undefined;
 }
 
-/** Settles a wait with the message that it took before its run was retried. Returns false if the mailbox has none. */
+/** Settles a wait with the published message that the same wait consumed before its run was retried. Returns false if there is none. */
 export function deliverPublished(p: Processing, key: number, wait: Entry): boolean {
   const { journals } = p.state;
   const mailbox = journals.mailboxOf(wait.processInstanceKey);
@@ -50,7 +57,7 @@ export function deliverPublished(p: Processing, key: number, wait: Entry): boole
   return message !== undefined;
 }
 
-/** The message `takenKey`, if there is one, stays in the mailbox if the journal has no room for it. */
+/** Settles an entry with `value`, and removes the message `takenKey` from the mailbox, unless the journal has no room for the value. */
 function settleWith(p: Processing, key: number, entry: Entry, takenKey: number, value: string): void {
   const message = p.state.journals.entries.get(takenKey)?.value;
   const isTaken = message !== undefined && overflowOf(p, entry, { value }) === undefined;
@@ -58,11 +65,14 @@ function settleWith(p: Processing, key: number, entry: Entry, takenKey: number, 
   settleEntry(p, key, { ...entry, messageNames: [], takenKey: isTaken ? takenKey : -1 }, { value });
 }
 
-/** `isIdle`: the handler knows all results, and still waits. So no race can have ended. It has acted on the first `known` results. */
+/**
+ * Delivers stored messages to the open receives of a job. `isIdle`: the handler knows all results and still waits, so no race can have
+ * ended. `known`: the number of settled entries that the handler has acted on.
+ */
 export function deliverMessages(p: Processing, jobKey: number, isIdle: boolean, known = 0): void {
   const journal = p.state.journals.of(jobKey);
   const { settledCount } = journal;
-  // It may have lost against one before it.
+  // A receive may have just lost its race against an earlier one of this loop, and is then no longer open.
   for (const [key, receive] of journal.receives())
     if (p.state.journals.openEntry(key) !== undefined) deliverTo(p, key, receive, isIdle && journal.settledCount === settledCount, known);
 }
@@ -78,7 +88,10 @@ export function deliverTo(p: Processing, key: number, receive: Entry, isIdle: bo
   return true;
 }
 
-/** Whether one of its races has taken a message that the handler has not acted on. That may end a function, which then wins. */
+/**
+ * Whether another entry in one of the receive's races has consumed a message that the handler has not acted on yet. That message may finish
+ * a branch of the handler, which would then win the race.
+ */
 function hasRival(p: Processing, { jobKey, races, openedAfter }: Entry, known: number): boolean {
   const journal = p.state.journals.of(jobKey);
   for (let order = journal.settledCount; races.length > 0 && order > Math.max(known, openedAfter); order--) {
@@ -88,13 +101,16 @@ function hasRival(p: Processing, { jobKey, races, openedAfter }: Entry, known: n
   return false;
 }
 
-/** With a stored message, it stays open until it is known to have won or lost. */
+/** Times a receive out. If a matching message is stored, the receive stays open until it is known to have won or lost its race. */
 export function timeOutReceive(p: Processing, key: number, receive: Entry): void {
   const overdue = { ...receive, isOverdue: true, dueDate: -1 };
   if (!deliverTo(p, key, overdue, false)) p.emitWhole('JOURNAL_ENTRY', 'OPENED', key, overdue);
 }
 
-/** The handler has begun something at `startTime`, knowing so many entries. The receives that one of those has overtaken fail. */
+/**
+ * For format 0: fails the receives that have evidently lost a race. The handler knew `known` settled entries when it began a new operation
+ * at `startTime`. A receive has lost if one of those entries settled while the receive was open.
+ */
 export function loseRaces(p: Processing, jobKey: number, known: number, startTime: number): void {
   for (const [key, receive] of p.state.journals.of(jobKey).receives()) {
     const winner = winnerOver(p, receive);
@@ -108,7 +124,10 @@ export function loseRaces(p: Processing, jobKey: number, known: number, startTim
   }
 }
 
-/** The first entry since a receive was opened that can end a race. The worker's own marks cannot, nor a try that is repeated. */
+/**
+ * For format 0: the first entry that has settled since a receive was opened and can have won a race against it. The bookkeeping entries of
+ * the worker cannot win, nor can a failed try that is repeated or the pause after it.
+ */
 function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | undefined {
   const journal = p.state.journals.of(jobKey);
   if (journal.edition > 0) return undefined;
@@ -127,7 +146,10 @@ function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | unde
   return undefined;
 }
 
-/** Must be called before an instance ends. Only a completion is alerted: a failure has its own alert, and a cancellation was asked for. */
+/**
+ * Reports the unread messages of an instance, and must be called before the instance ends. Only a completion also writes the event that
+ * raises an alert: a failure has its own alert, and a cancellation was intended.
+ */
 export function reportUnread(p: Processing, processInstanceKey: number): void {
   const count = p.state.journals.mailboxOf(processInstanceKey).size;
   if (count === 0) return;

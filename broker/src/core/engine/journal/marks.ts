@@ -1,7 +1,13 @@
 /**
- * Marks are rows of a journal that are no entries, so no worker replays them. EDITION has the rules of the journal. STARTED names a
- * step with an undo whose outcome is not known. FAILED names the failure that has ended the last attempt.
- * `runs/kept-children.ts` explains KEPT_CHILD, `ending-children.ts` ENDING_CHILD, and `step-checkpoints.ts` CHECKPOINT.
+ * Marks: bookkeeping rows that are stored with the entries of a job's journal, but that no worker replays. Most serve the undo, in which a
+ * worker compensates the finished steps of a run that has failed or was canceled.
+ *
+ * - EDITION holds the journal's format: 2027 for all new journals. Old ones without this mark have format 0.
+ * - STARTED names a step that has an undo and has begun, but whose outcome is unknown.
+ * - FAILED names the step or call whose failure has ended the last attempt.
+ * - KEPT_CHILD saves the progress of a called child for a retry (`runs/kept-children.ts`).
+ * - ENDING_CHILD names a canceled child that the undo waits for (`ending-children.ts`).
+ * - CHECKPOINT holds the variables that a step's checkpoints have replaced (`step-checkpoints.ts`).
  */
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -23,7 +29,7 @@ export function dropMark(p: Processing, key: number | undefined): void {
   if (key !== undefined) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...p.state.journals.entries.get(key)?.value, value: '', endTime: -1 });
 }
 
-/** Whether the end of a job's run undoes its steps, or has begun to. */
+/** Whether a job's steps must be undone before its run can end, or are being undone already. */
 export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: number): boolean {
   const journal = journals.of(jobKey);
   if (!journal.mayUndo) return false;
@@ -33,29 +39,29 @@ export function needsUndo({ state: { jobs, journals } }: Processing, jobKey: num
 }
 
 /**
- * Whether a step without an outcome is all that there is to undo, and no step has failed. An undo could only ask a person to take it
- * back, while a retry repeats it with its idempotency key.
+ * Whether the only things to undo are steps with unknown outcomes, and no step has failed. An undo could then only ask a person to revert
+ * them, whereas a retry repeats them safely with their idempotency keys.
  */
 export function lacksOnlyOutcomes({ state: { journals } }: Processing, jobKey: number): boolean {
   const journal = journals.of(jobKey);
   return journal.undoableCount === 0 && journal.marks('STARTED').length > 0 && journal.marks('FAILED').length === 0;
 }
 
-/** The code of the step's or call's failure that has ended the handler. Only in format 2027 does its mark name an entry. */
+/** The error code of the failed step or call that has ended the handler. Empty in format 0, where a FAILED mark names no entry. */
 export function failureCodeOf({ state: { journals } }: Processing, jobKey: number): string {
   const journal = journals.of(jobKey);
   const named = journal.marks('FAILED').flatMap(([, mark]) => [journal.keyOf(mark), journal.keyOf({ ...mark, kind: 'CALL' })]);
   return named.map((key) => journals.entries.get(key)?.value).find((entry) => entry?.isFailed)?.failureCode ?? '';
 }
 
-/** The step has an outcome. */
+/** Removes the STARTED and FAILED marks of a step, once its outcome is known. */
 export function unmarkStep(p: Processing, jobKey: number, { name, occurrence }: Named): void {
   const journal = p.state.journals.of(jobKey);
   if (journal.size === journal.settledCount + journal.openCount) return;
   for (const form of ['STARTED', 'FAILED'] as const) dropMark(p, journal.markKeyOf(form, { kind: 'STEP', name, occurrence }));
 }
 
-/** Applies `StepMarks` of `journal.proto`. */
+/** Updates the marks from a worker's report of the steps that have started, failed or were aborted (`StepMarks` in `journal.proto`). */
 export function markSteps(p: Processing, jobKey: number, { startedSteps, failedSteps, abortedSteps, known }: Value<'JOURNAL'>): void {
   const journal = (): ReturnType<typeof p.state.journals.of> => p.state.journals.of(jobKey);
   const lacks = (form: Entry['form'], step: Named): boolean => journal().markKeyOf(form, { ...step, kind: 'STEP' }) === undefined;

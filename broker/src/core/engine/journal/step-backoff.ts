@@ -1,16 +1,19 @@
-/** The pauses between the tries of a step. They are sleeps, but in format 2027 their run is retrying, and a manual retry ends them. */
+/**
+ * The backoff between two tries of a durable step. A worker records such a pause as a sleep in the job's journal. Unlike an ordinary sleep,
+ * it makes the run show as retrying, and a manual retry ends it early. Old journals of format 0 (`edition` 0) make no such distinction.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
 import { settleByTimer } from './time-outs.ts';
 
-/** As many characters as the message of a failed job has. */
+/** The same limit as for the error message of a failed job. */
 const MESSAGE_LENGTH_MAX = 10_000;
 
 /** `failure` is the try that the sleep follows. */
 type Pause = { readonly key: number; readonly sleep: Entry; readonly failure: Entry };
 
-/** What a job that is parked says of its earliest pause. */
+/** The fields with which a parked job shows its earliest pause: when it ends, and the error that caused it. */
 export function stepBackoffOf(p: Processing, jobKey: number): Partial<Value<'JOB'>> {
   const [first] = pausesOf(p, jobKey).sort((one, other) => one.sleep.dueDate - other.sleep.dueDate);
   if (first === undefined) return { stepDueAt: -1 };
@@ -24,7 +27,10 @@ export function endStepBackoffs(p: Processing, jobKey: number, elementInstanceKe
     settleByTimer(p, key);
 }
 
-/** A handler may give a sleep the name of a step. But only a pause is opened after a failure that the handler has not been given. */
+/**
+ * The open sleeps that are pauses between tries. The name alone does not tell, because a handler may name an ordinary sleep like a step.
+ * But only a pause is opened after a failed try that the handler's own code has not seen.
+ */
 function pausesOf({ state: { journals } }: Processing, jobKey: number): Pause[] {
   const journal = journals.of(jobKey);
   if (journal.edition === 0) return [];

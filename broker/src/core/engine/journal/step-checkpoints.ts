@@ -1,6 +1,9 @@
 /**
- * The checkpoints of a step end with that step, or the next one would resume from them. They are variables like any other, and the
- * mark CHECKPOINT has what they have replaced. A worker saves them only while its handler waits for nothing else, so they need no owner.
+ * Limits a checkpoint that was saved inside a durable step to that step; otherwise the next step would resume from it. A checkpoint
+ * consists of ordinary local variables of the job's element. A bookkeeping row of the journal, the CHECKPOINT mark, holds the values that
+ * they have replaced, and these are restored when the step ends.
+ *
+ * A worker saves such a checkpoint only while its handler waits for nothing else, so the mark need not name the step.
  */
 import { documentMembers, documentOfVariables } from '../../protocol/document.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -9,16 +12,16 @@ import type { Processing } from '../processing/processing.ts';
 import { replaceLocal } from '../processing/variables.ts';
 import { addMark, dropMarks } from './marks.ts';
 
-/** From here on, entries are notes of codecs and SDKs. */
+/** Entries with this occurrence number or a higher one are metadata of codecs and SDKs, not steps of the handler. */
 const NOTE_OCCURRENCE_MIN = 1_000_000;
 
-/** JSON text by name. Empty: the variable did not exist. */
+/** The values to restore, as JSON text by variable name. An empty text means that the variable did not exist. */
 function replacedValues(p: Processing, jobKey: number): Map<string, string> {
   const [[, mark] = []] = p.state.journals.of(jobKey).marks('CHECKPOINT');
   return new Map(mark && (JSON.parse(mark.value) as [string, string][]));
 }
 
-/** Must be called before the variables are set. */
+/** Records in the mark which values a checkpoint replaces. Must be called before its variables are set. */
 export function noteCheckpoint(p: Processing, jobKey: number, scopeKey: number, { variables, inStep }: Value<'JOB'>): void {
   const replaced = replacedValues(p, jobKey);
   if (!inStep && replaced.size === 0) return;
@@ -29,7 +32,10 @@ export function noteCheckpoint(p: Processing, jobKey: number, scopeKey: number, 
   addMark(p, jobKey, { form: 'CHECKPOINT', name: 'millrace:checkpoint', value: JSON.stringify([...replaced]) });
 }
 
-/** Whether it is the last try of a step of the handler. A codec may put the mark of a failed try beside the step's sealed name. */
+/**
+ * Whether an entry is the last try of one of the handler's steps. A payload codec may store the RETRIED flag together with the step's
+ * encrypted name, so the value is searched for the flag and not compared with it.
+ */
 export function endsStep({ kind, name, occurrence, isFailed, failureType, value }: NewEntry): boolean {
   const isRetried = isFailed && failureType !== 'BpmnError' && value.includes(RETRIED);
   return kind === 'STEP' && !isRetried && occurrence < NOTE_OCCURRENCE_MIN && !name.startsWith('millrace:');

@@ -1,4 +1,7 @@
-/** Settles the entries of a journal whose time has come: sleeps, and the waits, receives and calls that time out. */
+/**
+ * Settles the entries of a journal whose time has come: sleeps, and the waits, receives and calls that time out. A journal records the
+ * steps, sleeps, waits and calls of a job's handler as entries, so that a replay gets their results again.
+ */
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
 import { noteCanceledChildren } from './ending-children.ts';
@@ -6,7 +9,7 @@ import { cancelCalled, settleEntry } from './journal.ts';
 import { timeOutReceive } from './mailbox.ts';
 import { timeOutDateOf } from './waits.ts';
 
-/** Ends a sleep, or a wait or call that has timed out. */
+/** Handles a due timer of an entry: ends a sleep, or times out a wait, receive or call. */
 export function settleByTimer(p: Processing, timerKey: number): void {
   const timer = p.state.timers.get(timerKey)?.value;
   if (timer === undefined) return;
@@ -31,7 +34,10 @@ function timeOutCall(p: Processing, key: number, call: Entry): void {
   noteCanceledChildren(p, call.jobKey, [call.calledInstanceKey]);
 }
 
-/** A subscription of a wait has found no stored message. Ends the wait if its time-out was postponed for that answer. */
+/**
+ * Must be called when the partition of a wait's message confirms the subscription without offering a buffered message. Times the wait out
+ * if its time-out was postponed only for that answer.
+ */
 export function settleIfPostponed(p: Processing, elementInstanceKey: number, entryKey: number): void {
   const { elements, journals, timers, timeline } = p.state;
   elements.require(elementInstanceKey);

@@ -1,12 +1,20 @@
-/** Decides between the waits of a journal, their messages and their time-outs. */
+/**
+ * Resolves conflicts for the message waits of a job's handler, which are open entries in its journal: whether a time-out or a buffered
+ * message comes first, and which of several waits gets a message.
+ */
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
 
-/** How long after its start a wait may put off its time-out, ms. A lost request is repeated once in that time. */
+/**
+ * How long after its start a wait may postpone its time-out, in milliseconds. A lost request to subscribe is repeated once in that time.
+ */
 const ANSWER_MS_MAX = 15_000;
 
-/** When a wait may time out. A stored message comes first, so the partitions that may have one must have answered. */
+/**
+ * The time at which a wait may time out. An already buffered message takes precedence over the time-out, so the wait lasts until the
+ * partitions that may hold one have confirmed its subscriptions.
+ */
 export function timeOutDateOf(p: Processing, key: number, wait: Entry): number {
   const latest = wait.startTime + ANSWER_MS_MAX;
   if (latest <= wait.dueDate) return wait.dueDate;
@@ -14,8 +22,9 @@ export function timeOutDateOf(p: Processing, key: number, wait: Entry): number {
 }
 
 /**
- * The wait that gets a message which is offered to `offered`. In format 0, no worker says that a wait has lost a race. It
- * counts as lost if the handler has opened another for the same message after a sleep, a call or a wait for something else had ended.
+ * The wait that gets a message which is offered to the wait `offered`. That is `offered` itself, except in old journals of format 0
+ * (`edition` 0), where no worker declares that a wait has lost a race. There a wait counts as abandoned if the handler has opened another
+ * wait for the same message after a sleep, a call or a different wait had ended.
  */
 export function liveWaitFor(p: Processing, key: number, offered: Entry): readonly [number, Entry] {
   const journal = p.state.journals.of(offered.jobKey);
@@ -30,13 +39,16 @@ export function liveWaitFor(p: Processing, key: number, offered: Entry): readonl
   return (winner && later.find(([, wait]) => wait.openedAfter >= winner.order)) ?? [key, offered];
 }
 
-/** Gives the subscriptions of a wait to the one whose subscription it has used up, so that this still gets the next message. */
+/**
+ * Transfers the subscriptions of `wait` to the entry `entryKey`, whose own subscription has just delivered a message to `wait`. So that
+ * entry still gets the next message.
+ */
 export function passSubscriptions(p: Processing, key: number, wait: Entry, entryKey: number): void {
   for (const [subscriptionKey, { value }] of subscriptionsOf(p, key, wait))
     p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'MIGRATED', subscriptionKey, { ...value, entryKey });
 }
 
-/** In a fleet, a wait has one for each cluster. */
+/** The subscriptions of a wait. In a fleet of clusters, it has one for each cluster that may receive the message. */
 function subscriptionsOf(p: Processing, entryKey: number, wait: Entry): (readonly [number, ProcessMessageSubscriptionRow])[] {
   const { processMessageSubscriptions: subscriptions } = p.state;
   return subscriptions.ofElement(wait.elementInstanceKey).flatMap((key) => {

@@ -1,4 +1,7 @@
-/** Gives the job of a retry the steps, the marks, the messages, the checkpoint and the output of the run that it continues. */
+/**
+ * The retry of a run that has ended is a new run with a new job. This file gives that job what it takes over from the old one: the entries
+ * of its journal of durable steps, the journal's bookkeeping rows (marks), unread messages, the checkpoint and the emitted output.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import { journalEntry, RETRIED } from '../../protocol/values/journal.ts';
 import type { OutputItem } from '../../protocol/values/run-output.ts';
@@ -20,7 +23,7 @@ export function continueJournal(p: Processing, processInstanceKey: number, { jou
   const { elementInstanceKey, tenantId } = run.job.value;
   if (checkpoint !== '') setLocal(p, run.instance, elementInstanceKey, checkpoint);
   if (journal.some(({ form }) => form === 'CUT_OFF')) p.emit('JOB', 'UPDATED', run.jobKey, { ...run.job.value, wasCutOff: true });
-  // The executions of a lease count from 0.
+  // Output is added with execution numbers relative to a lease, which count from 0, whereas stored ones count from 1.
   const items = output.map((item) => ({ ...item, execution: item.execution - 1 }));
   if (items.length > 0) addOutput(p, run.jobKey, run.job.value, { leaseToken: '', offset: 0, items });
   const place = { jobKey: run.jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
@@ -30,7 +33,7 @@ export function continueJournal(p: Processing, processInstanceKey: number, { jou
     const placed = journalEntry.codec.complete({
       ...kept,
       ...place,
-      // What was kept is not reopened by a later retry.
+      // `openedAfter` says that the handler has seen all earlier entries, so a later retry does not run those again.
       openedAfter: edition === 0 || kept.value === RETRIED ? 0 : index,
       takenKey: kept.form === 'RECEIVE' && kept.value !== '' ? p.nextKey() : -1,
     });

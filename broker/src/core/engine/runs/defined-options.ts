@@ -1,4 +1,7 @@
-/** Gives a run the options of a worker's job definition that its caller has left unset, when that worker reports a failure. */
+/**
+ * Merges the options of a worker's job definition (attempts, backoff, and what follows the last attempt) into an enqueued job whose caller
+ * has left them unset. The broker learns those options only when the worker reports a failure.
+ */
 import { saysGivenBack } from '../../protocol/legacy-texts.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { UNSET } from '../../protocol/values/job-options.ts';
@@ -17,7 +20,8 @@ export function withDefinedOptions(row: JobRow, command: Command): readonly [Job
   const added = attempts - job.run.attempts;
   const retries = added < 0 ? Math.min(job.retries, attempts) : job.retries + added;
   const run = { ...job.run, attempts, failsWhenExhausted, unsetOptions: job.run.unsetOptions - taken };
-  // Any other number is the handler's own choice, or counts from the lower attempts already.
+  // A worker normally reports the job's retries minus the attempt just used, and that number is recomputed here. Any other number was
+  // chosen by the handler, or is based on the definition's lower attempts already.
   const used = saysGivenBack(defined.errorMessage) ? 0 : 1;
   const asked = defined.retries > 0 && defined.retries === job.retries - used ? retries - used : defined.retries;
   return [

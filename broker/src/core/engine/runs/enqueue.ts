@@ -1,4 +1,12 @@
-/** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
+/**
+ * Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. A run is the process instance of an
+ * enqueued job.
+ *
+ * A reservation is the row that keeps a second run from taking an id. It is on the partition that the id is hashed to, the id's owner. When
+ * partitions or clusters change, the reservation goes to the new owner and the open runs stay. The gateway then forwards the command to
+ * those runs. The claim IF_HELD marks a command that may join such runs, but must not take a free id. A sequence is a group of runs that
+ * execute one after another.
+ */
 
 import { verdict } from '../../protocol/claim.ts';
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
@@ -32,11 +40,11 @@ type Creation = Command['value'];
 
 export function enqueue(p: Processing, command: Command): Rejection | undefined {
   if (command.value.lastingDigest !== '') return enqueueOnce(p, command, enqueue);
-  // A command with the key of a run was forwarded. Like one to a former owner, it begins no sequence.
+  // A command with the key of a run was forwarded to that run. Like a command to a former owner, it may only join existing runs.
   const value: Creation = command.key < 0 ? command.value : { ...command.value, claim: 'IF_HELD' };
   const { businessId: id, enqueued: options } = value;
   if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
-  // Only the partition to which an earlier try was referred knows its answer.
+  // If an earlier try of this request was forwarded to another partition, only that partition knows its answer.
   if (id !== '' && command.key < 0 && referralOf(p, value) !== undefined) return reservedElsewhere(value);
   const admission = id === '' ? 'free' : (admitId(p, value, command.key >= 0) ?? refuseWay(p, value, command.key) ?? admit(p, value));
   if (admission === 'answered') return undefined;
@@ -49,27 +57,27 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   return undefined;
 }
 
-/** Refuses a command that was forwarded to the run `key`, and cannot join its sequence. */
+/** Refuses a command that was forwarded to the run `key`, unless the new run can join that run's sequence here. */
 function refuseWay(p: Processing, value: Creation, key: number): Rejection | undefined {
   if (key < 0 || joinsAway(p, value)) return undefined;
   const frozen = frozenOfSequence(p, value);
-  // The gateway waits for the move of the run whose key it has.
+  // If a different run of the sequence is frozen for a move, the gateway must learn its key, because it waits only for the run it names.
   if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return reservedElsewhere(value);
   return rejection('NOT_FOUND', 'Expected an earlier run of the id or sequence that has not ended, but there is none');
 }
 
-/** Starts a run whose id is free or passes to it, unless that is up to another partition. Returns the event CREATED. */
+/** Starts a run whose id is free or passes to it, unless another partition must decide. Returns the event CREATED. */
 export function startHere(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued } = value;
   const full = enqueued.retryOf >= 0n ? undefined : refuseWhileFull(p, value);
   if (joinsAway(p, value)) return full ?? start(p, value, isBlocked);
-  // While held ids move to another partition, none decides about them.
+  // While reservations are transferred between partitions, no partition decides about their ids, and the command is redirected.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
   const refused = elsewhere ?? (value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));
   return refused ?? full ?? start(p, value, isBlocked);
 }
 
-/** Only the successor of a run can start where its id does not belong, and then takes no reservation of its own. */
+/** Starts a run. If this partition does not own the id, the run follows an earlier run here, and takes no reservation of its own. */
 export function start(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
@@ -92,18 +100,21 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
   return writeRun(p, kept, row.value, { sharedKey, reservesId, isBlocked });
 }
 
-/** When the `keepId` of the completed run ends from which a debounced run takes the id, also through other debounced ones. -1: of none. */
+/**
+ * A debounced run may take its id over from a completed run, directly or through other debounced runs. Returns the time until which that
+ * completed run's `keepId` option reserves the id; -1 if there is no such run.
+ */
 function keptUntil(p: Processing, value: Creation, sharedKey: bigint | undefined): number {
   const { creations } = p.state;
   const reservation = findReservation(p, value);
   const sequence = creations.runningWith(value).flatMap((key) => creations.get(key)?.value.enqueued ?? []);
   const open = sequence.findLast(({ runKey }) => runKey === (sharedKey ?? reservation?.runKey));
   if (open !== undefined || reservation === undefined) return open?.keptUntilMs ?? -1;
-  // The news of an end on another partition may be on its way, and the deadline still that of a running job.
+  // If the run has ended on another partition, that news may still be on its way, and the deadline still that of a running job.
   return reservation.isOver ? Math.min(reservation.deadline, p.nowMs + value.enqueued.keepIdMs) : reservation.deadline;
 }
 
-/** A debounced run reserves its id only so that later calls find it. It does not cut short the `keepId` of another run. */
+/** Whether a debounced run reserves its id. It does so only to let later calls find it, and never cuts short another run's `keepId`. */
 function reservesDebounced(p: Processing, value: Creation): boolean {
   const { creations } = p.state;
   const [reservation, last] = [findReservation(p, value), creations.get(creations.runningWith(value).at(-1))?.value.enqueued];
@@ -137,7 +148,7 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
     const inSequence = { ...options.inSequence, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
     created.enqueued = { ...created.enqueued, inSequence };
   }
-  // Behind a run that is being undone, it waits whatever its rule was.
+  // A blocked run waits for its turn whatever its `ifExists` was. That matters behind a run whose steps are being undone.
   if (isBlocked) created.enqueued = { ...created.enqueued, ifExists: 'AFTER' };
   const continues = value.jobId !== '' || value.journal.length > 0;
   if (continues) Object.assign(created, { journal: [], checkpoint: '', output: [] });
@@ -150,13 +161,13 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   if (plain === undefined) startJob(p, instance, options, run);
   else startPlainRun(p, created, plain, options, run);
   if (continues) continueJournal(p, instance.processInstanceKey, value);
-  // The gateway's LINK may never come.
+  // Links the old run to its retry at once, because the gateway may fail before it sends RUN LINK.
   if (options.retryOf >= 0n && partitionOfKey(options.retryOf) === p.config.partition)
     linkRun(p, counterOfKey(options.retryOf), instance, wireKey(p.config.partition, instance.processInstanceKey));
   return event;
 }
 
-/** Answers a repeated command of a job without an id, and returns true, if it is one. */
+/** For a job without an id: if the command repeats an earlier request, answers with the run of that request and returns true. */
 function answerPart(p: Processing, value: Creation): boolean {
   const processInstanceKey = p.state.enqueueRequests.find(value);
   if (processInstanceKey >= 0) p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, { processInstanceKey }));

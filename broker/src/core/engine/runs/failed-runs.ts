@@ -1,4 +1,10 @@
-/** Keeps a run that ends as failed in the state, and processes the commands of FAILED_RUN. See the README. */
+/**
+ * Keeps each run that ends as failed in the state, so that it can be read and retried, and processes the commands of FAILED_RUN. A run is
+ * the process instance of an enqueued job.
+ *
+ * A retry starts a new run. It first seals the failed run, which stops further messages to it, and then replaces its row with a link to the
+ * new key. Runs of today's format 2027 stay until they expire; only old ones of format 0 are dropped to make room.
+ */
 import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
 import { jobIdOf } from '../../protocol/job-id.ts';
 import { counterOfKey } from '../../protocol/key.ts';
@@ -18,15 +24,15 @@ import { openRun, viewOfRun } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
 import { creationWith, findReservation } from './reserved-ids.ts';
 
-/** What the failed runs of one partition may weigh. Past it, the oldest of format 0 are left to the history. */
+/** Size limit for the failed runs of one partition. Above it, the oldest runs of format 0 are dropped, and remain only in the history. */
 const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;
 /** Operators are warned above this share of the limit. */
 const WARNING_SHARE = 0.8;
-/** A job type fills the limit if it has this share of it, or at least the average of all types. */
+/** Above the limit, new runs of a job type are refused if its failed runs take this share of the limit, or the average of all types. */
 const FILLING_SHARE = 0.1;
-/** A repeated retry gets the run of the first one for as long as its request id is known, so it must have the same mail. */
+/** How long a seal lasts. A repeated retry gets the first one's run while its request id is known, so no message may be added meanwhile. */
 const SEALED_MS = REQUEST_KEPT_MS + 60_000;
-/** Retries of one run that are told apart. With more at once, the seal lasts for all of its time. */
+/** Most concurrent retries of one run that a seal names. With more, none can lift the seal, and it lasts until it expires. */
 const SEALS_MAX = 32;
 /** The longest time for which a run is kept, unless the broker's `--keep` has an age. Milliseconds. */
 export const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
@@ -34,12 +40,12 @@ export const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
 const LINK_KEEP_MS = 30 * 24 * 3_600_000;
 /** Links of one partition. They have a limit of their own, so that a bulk retry displaces no failed run. */
 const LINKS_MAX = 100_000;
-/** What one command lists, and what it lets expire. It ends with the run that exceeds the bytes. */
+/** Limits for one command that lists or expires failed runs. */
 const PAGE = { runsMax: 500, bytesMax: 1024 * 1024 };
 
 type Asked = Value<'FAILED_RUN'>;
 
-/** Must be called before the run is terminated. A child is not kept, because only its caller can be retried. */
+/** Stores a failed run, and must be called before it is terminated. A called run is not stored, because only its caller can be retried. */
 export function keepFailedRun(p: Processing, key: number, error: string): void {
   const run = openRun(p, key);
   if (run?.job === undefined || run.instance.parentProcessInstanceKey >= 0) return;
@@ -68,7 +74,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
   stayWithinLimit(p);
 }
 
-/** In a sequence, such a run holds the id, and so refuses the retry itself. */
+/** Whether a later run with the same id is open. Ids within a sequence are skipped: their reservation refuses the retry anyway. */
 function hasOpenSuccessor(p: Processing, id: BusinessId, { idInSequence }: Asked['view'], key: number): boolean {
   const latest = idInSequence === '' ? p.state.creations.runningWith(id).at(-1) : undefined;
   return latest !== undefined && latest > key;
@@ -89,7 +95,10 @@ export function stayWithinLimit(p: Processing): void {
   }
 }
 
-/** Refuses new work. Only runs of format 2027 are left past the limit, so at least one type has their average. */
+/**
+ * Refuses a new run of a job type that fills the limit. Above the limit only runs of format 2027 are left, and these are counted by type,
+ * so at least one type reaches the average and is refused.
+ */
 export function refuseWhileFull(p: Processing, type: JobType): Rejection | undefined {
   const { failedRuns } = p.state;
   const [{ bytes, types }, bytesMax] = [failedRuns.totals, failedRunBytesMax(p.config)];
@@ -110,7 +119,7 @@ function drop(p: Processing, { value: { processInstanceKey, tenantId, bpmnProces
   p.emit('FAILED_RUN', 'DROPPED', processInstanceKey, { processInstanceKey, tenantId, bpmnProcessId });
 }
 
-/** The run was retried. Only the way to its new key stays in the state. Returns the event RUN LINKED. */
+/** Replaces a retried run with a link to the key of its retry. Returns the event RUN LINKED. */
 export function linkRun(p: Processing, key: number, type: JobType, nextKey: bigint): ReturnType<Processing['emit']> {
   const { failedRuns } = p.state;
   const kept = failedRuns.ofRun(key)?.value;
@@ -125,7 +134,10 @@ export function linkRun(p: Processing, key: number, type: JobType, nextKey: bigi
   return p.emit('RUN', 'LINKED', key, { ...run, otherKey: nextKey });
 }
 
-/** A retry takes the mailbox along, so that must not change until the run is linked. Returns the run, unless it is gone or retried. */
+/**
+ * Seals a failed run for the retry with the request id `retry`. The retry copies the unread messages, so no more may arrive until the run
+ * is linked. Returns the run, unless it is gone or was retried already.
+ */
 export function sealFailedRun(p: Processing, key: number, retry: string): Asked | undefined {
   const kept = p.state.failedRuns.ofRun(key)?.value;
   if (kept === undefined || kept.nextKey >= 0n) return undefined;
@@ -166,19 +178,22 @@ export const failedRunCommands: Processors<'FAILED_RUN'> = {
   },
 };
 
-/** An id names a failed run only until a later run has it. */
+/** Finds a failed run by its id, or without one by its key. An id stops naming a failed run once a later run has used it. */
 export function namedFailedRun({ state: { failedRuns } }: Processing, key: number, id: BusinessId): Asked | undefined {
   if (id.businessId === '') return failedRuns.ofRun(key)?.value;
   const run = failedRuns.withId(id)?.value;
   return run?.isSuperseded ? undefined : run;
 }
 
-/** Whether later runs of an id may have begun without this partition's knowledge. A change of a fleet gives ids away, and back again. */
+/** Whether later runs of an id may have begun on another partition or cluster. In a fleet, an id can change its owner and return. */
 export function mayHaveRunsElsewhere(p: Processing, businessId: string): boolean {
   return !decides(p, businessId) || (sharedList(p)?.clusters.filter(sharesRoutingKeys).length ?? 0) > 1;
 }
 
-/** Whether the holder of a failed run's id may be a later run, or an open one elsewhere. A debounce leaves the id with an earlier run. */
+/**
+ * Whether the id of a failed run is reserved by a run that may be later, or open on another partition. A reservation alone does not prove
+ * that, because a debounced run leaves the reservation with an earlier run.
+ */
 export function mayBeReservedByAnother(p: Processing, run: FailedRun): boolean {
   const reservation = findReservation(p, creationWith({ ...run, businessId: run.view.businessId }));
   return (

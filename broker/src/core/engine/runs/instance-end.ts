@@ -1,4 +1,7 @@
-/** What the end of a process instance means for its run: the undo of its steps, its reserved id, and the next run of its sequence. */
+/**
+ * The hooks that the BPMN lifecycle calls when a process instance ends. If the instance is an enqueued job (a run), they undo its durable
+ * steps first, keep or free its reserved id, and start the run that waits behind it.
+ */
 import type { InstanceEndHooks, Processing } from '../processing/processing.ts';
 import { keepId } from './reserved-ids.ts';
 import { passTurn } from './sequences.ts';

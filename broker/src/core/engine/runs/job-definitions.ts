@@ -1,4 +1,4 @@
-/** Keeps generated definitions and deployed processes apart. */
+/** Keeps the process definitions that the broker generates for enqueued job types apart from the processes that users deploy. */
 import { isJobDefinition, JOB_TASK_ID, JOB_VERSION_TAG, jobResource } from '../../protocol/job-definition.ts';
 import type { FoundProcess } from '../bpmn/deployment/read-resources.ts';
 import { digest } from '../processing/digest.ts';

@@ -1,6 +1,11 @@
 /**
- * A child that has failed cannot be retried, but its caller can. So the caller keeps the child's journal and idempotency key in a mark
- * KEPT_CHILD until its handler moves on, and the call that runs again takes them over.
+ * Saves the progress of the child jobs that a handler has called, for a manual retry. A failed child cannot be retried alone, but its
+ * caller can. So the caller keeps the child's journal and idempotency key in a KEPT_CHILD mark until its handler moves on, and the repeated
+ * call takes them over.
+ *
+ * A journal records the steps, sleeps, waits and calls of a job's handler as entries, so that a replay gets their results again. A mark is
+ * a bookkeeping row beside the entries of a journal, which workers do not replay. A fan-out is one journal entry that calls a child job for
+ * each of many inputs. All new journals have format 2027 (`edition` in the code); format 0 occurs only in old data.
  */
 
 import { documentOfVariables } from '../../protocol/document.ts';
@@ -23,7 +28,7 @@ import { requireAll } from '../state/table-rows.ts';
 import { keptEntries, type Retried } from './kept-entries.ts';
 import { openRun } from './open-run.ts';
 
-/** Of one caller. Past the first, a child keeps only its idempotency key; past the second, nothing. */
+/** Limits for the marks of one caller. Above JOURNAL_BYTES_MAX a child keeps only its idempotency key, and above KEPT_BYTES_MAX nothing. */
 const JOURNAL_BYTES_MAX = 512 * 1024;
 const KEPT_BYTES_MAX = 1024 * 1024;
 
@@ -45,13 +50,13 @@ export function retriedJournal(p: Processing, jobKey: number, fromStep: string):
   return keptEntries(parts, fromStep);
 }
 
-/** A child that still runs is canceled with its caller. */
+/** Whether a step may have begun without leaving an entry. That includes a child on a worker, which is canceled with its caller. */
 function mayBeInStep(p: Processing, jobKey: number): boolean {
   const job = p.state.jobs.get(jobKey);
   return job?.value.wasCutOff === true || job?.state === 'ACTIVATED';
 }
 
-/** Must be called before the call of a run that ends as failed is settled. */
+/** Saves a child's progress in its caller's journal. Must be called while the entry of the call is still open. */
 export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: number): void {
   const call = awaitingEntry(p, child.key, child.parentElementInstanceKey)?.entry;
   if (call === undefined) return;
@@ -66,7 +71,7 @@ export function keepChild(p: Processing, child: ElementInstanceRow, jobKey: numb
   addMark(p, call.jobKey, { form: 'KEPT_CHILD', name: nameOfChild(p, call), value });
 }
 
-/** Must be called before a run ends as failed, which cancels its open calls. Those continue at its retry, too. */
+/** Saves the children that are still running, at any depth. Must be called before a run ends as failed, which cancels them. */
 export function keepOpenChildren(p: Processing, failedJobKey: number): void {
   const { journals } = p.state;
   const children: { readonly instance: ElementInstanceRow; readonly jobKey: number }[] = [];
@@ -80,14 +85,14 @@ export function keepOpenChildren(p: Processing, failedJobKey: number): void {
     }
     for (const [, call] of journals.of(callerKey).open()) if (call.form === 'FAN_OUT') keepOutcomes(p, call);
   }
-  // The mark of a child includes those of its own children.
+  // The deepest children come first, because the mark of a child includes the marks of its own children.
   for (const { instance, jobKey } of children.toReversed()) {
     endStepCheckpoints(p, jobKey);
     keepChild(p, instance, jobKey);
   }
 }
 
-/** Whether the marks of a failed run have every child that this open fan-out had started. */
+/** Whether the marks of a failed run cover every child that this open fan-out had started. */
 export function keepsChildrenOf(
   call: Pick<Entry, 'name'>,
   marks: readonly { readonly name: string; readonly value: string | null }[],
@@ -112,7 +117,7 @@ function keepOutcomes(p: Processing, { jobKey, fanOutNumber }: Entry): void {
   }
 }
 
-/** A child that starts afresh gets its published messages again. */
+/** A child whose steps are undone starts afresh. It keeps only the published messages that its waits have consumed, to get them again. */
 function messagesOf(p: Processing, jobKey: number): KeptChild {
   const values = p.state.journals
     .of(jobKey)
@@ -125,7 +130,7 @@ function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptCh
   const { journals, variables } = p.state;
   const journal = journals.of(jobKey);
   const retried = retriedJournal(p, jobKey, '');
-  // Nobody can name a step of a child, so one that has acted on its failure fails with it again.
+  // The user cannot give `fromStep` for a child. So a child that would need it keeps its whole journal, and fails in the same way again.
   const { kept, childMarks } = isProblem(retried) ? { kept: journal.settledAfter(0), childMarks: [] } : retried;
   const marks = [...journal.marks('EDITION'), ...journal.marks('KEPT_CHILD')].map(([, mark]) => mark);
   const rows = [...kept, ...marks].map((row) => {
@@ -144,7 +149,7 @@ function progressOf(p: Processing, jobKey: number, job: JobRow['value']): KeptCh
   };
 }
 
-/** Drops the children of the calls after which the handler has begun this entry. A retry does not reopen those. */
+/** Drops the marks of the calls that had ended before the handler began the entry `next`. A retry does not repeat those calls. */
 export function forgetPassedChildren(p: Processing, next: Entry): void {
   const { journals } = p.state;
   const journal = journals.of(next.jobKey);
@@ -152,7 +157,7 @@ export function forgetPassedChildren(p: Processing, next: Entry): void {
   for (const [key, mark] of journal.marks('KEPT_CHILD')) {
     const call = journals.entries.get(journal.keyOf({ ...callOfKeptChild(mark.name), kind: 'CALL' }))?.value;
     if (call === undefined || call.order === 0) continue;
-    // In format 0, a retry also reopens a call that only another failure follows. So only a step is sure to stay.
+    // In format 0, a retry also repeats a failed call if only other failures follow it. So only a successful step makes the mark obsolete.
     if (journal.edition > 0 ? call.order <= next.openedAfter : next.kind === 'STEP' && call.endTime <= next.startTime) dropMark(p, key);
   }
 }

@@ -1,4 +1,12 @@
-/** Decides which entries of its journal a run keeps when it is retried. */
+/**
+ * Decides which entries of its journal a job keeps when it is retried by hand. A journal records the steps, sleeps, waits and calls of a
+ * job's handler as entries, so that a replay gets their results again. What is not kept runs again: by default the failures that the
+ * handler has not acted on, and with `fromStep` everything from that step on.
+ *
+ * An entry's `order` is its position among the settled (finished) entries, and `openedAfter` the number of those that the handler had seen
+ * when it began the entry. Old journals of format 0 lack that number (`hasFormat` is false), so times decide there. A fan-out is one
+ * journal entry that calls a child job for each of many inputs.
+ */
 
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { LOST, RETRIED } from '../../protocol/values/journal.ts';
@@ -8,16 +16,16 @@ type Settled = Pick<Entry, 'kind' | 'name' | 'isFailed' | 'startTime' | 'endTime
 
 type Row = Settled & Pick<Entry, 'occurrence' | 'order' | 'openedAfter'> & { readonly value: string | null };
 
-/** The rows of a journal. `unsettled` are its open entries and the marks of started steps. */
+/** The rows of a journal. `unsettled` are its open entries, and the steps that are only known to have started. */
 interface RetriedJournal<E> {
   readonly hasFormat: boolean;
   readonly settled: readonly E[];
   readonly unsettled: readonly Pick<Entry, 'openedAfter'>[];
   /** A step may have begun that has no entry. */
   readonly wasCutOff: boolean;
-  /** The marks of the failures that have ended the run. */
+  /** The steps or calls whose failures have ended the run. */
   readonly causes: readonly Pick<Entry, 'name' | 'occurrence'>[];
-  /** Returns a result of `outcomeMarks`. A fan-out that has one counts as a failure. */
+  /** For a fan-out with children to run again: the outcomes of the others, as rows to keep. Such a fan-out counts as a failure. */
   outcomeMarksOf(entry: E): readonly Mark[] | undefined;
 }
 
@@ -26,12 +34,12 @@ type Mark = Pick<Entry, 'name' | 'value'>;
 export interface Retried<E> {
   /** The settled entries that stay. */
   readonly kept: readonly E[];
-  /** New marks KEPT_CHILD. */
+  /** New KEPT_CHILD rows, with the outcomes of the children of a repeated fan-out that do not run again. */
   readonly childMarks: readonly Mark[];
 }
 
 export function keptEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: string): Retried<E> | Problem {
-  // A handler that has failed at something later has accepted the outcomes. In format 2027, the journal says that exactly.
+  // A fan-out is not repeated if the handler has accepted its outcomes and failed later. With a format, `stayingEntries` decides that.
   const mayReopen = (fanOut: E): boolean =>
     journal.hasFormat ||
     (journal.causes.length === 0 && !journal.settled.some(({ order, startTime }) => order > fanOut.order && startTime >= fanOut.endTime));
@@ -56,7 +64,7 @@ function stayingEntries<E extends Row>(journal: RetriedJournal<E>, fromStep: str
   const before = entriesBefore(settled, fromStep);
   if (isProblem(before)) return before;
   const first = settled.findIndex((entry) => isNamed(entry, fromStep));
-  // A loser cannot run again without its race.
+  // If the step has lost a race, the cut moves back to the winner, because a loser cannot run again without its race.
   return settled.slice(
     0,
     Math.max(
@@ -72,7 +80,7 @@ function isLoser({ kind, failureType }: Settled): boolean {
 
 /** Leaves out the failures after which the handler has begun nothing, with their earlier tries and the losers of their races. */
 function withoutUnhandledFailures<E extends Row>({ settled, unsettled, causes, wasCutOff }: RetriedJournal<E>): readonly E[] | Problem {
-  // The step that was cut off may have been a compensation. A handler that has come to throw a failure has finished those.
+  // The interrupted step may have been compensating a failure, so all entries stay. A handler that has thrown has finished compensating.
   if (wasCutOff && causes.length === 0) return settled;
   const seen = [...settled.filter((entry) => !isLoser(entry)), ...unsettled].reduce((max, one) => Math.max(max, one.openedAfter), 0);
   const failures = settled.filter((entry) => entry.isFailed && !isLoser(entry) && !(entry.kind === 'STEP' && entry.value === RETRIED));
@@ -88,26 +96,26 @@ function withoutUnhandledFailures<E extends Row>({ settled, unsettled, causes, w
   const steps = new Map([...reopened].flatMap(({ kind, name, openedAfter }) => (kind === 'STEP' ? [[name, openedAfter] as const] : [])));
   let isKept = true;
   return settled.filter((entry) => {
-    // A sleep of the handler may have the name of the step, too. The pauses between tries begin with the step.
+    // An ordinary sleep may have the step's name, too. The pauses between tries differ in having the step's `openedAfter`.
     const isPause = entry.kind === 'SLEEP' && steps.get(entry.name) === entry.openedAfter;
     const isTry = isPause || (steps.has(entry.name) && entry.kind === 'STEP' && entry.value === RETRIED && entry.isFailed);
-    // Losers settle right behind their winner.
+    // The losers of a race settle right behind their winner, so they are kept exactly if the entry before them is.
     if (!isLoser(entry)) isKept = !reopened.has(entry) && !isTry;
     return isKept;
   });
 }
 
-/** Such a receive stays as long as the winner of its race. If it were opened again, it would take a message. */
+/** Whether a receive has lost a race. It stays as long as the winner does, because opened again it would consume a message. */
 function hasLostRace({ kind, failureType }: Settled): boolean {
   return kind === 'WAIT' && failureType === LOST;
 }
 
-/** Whether an entry has this name, and any key. */
+/** Whether an entry has this name, alone or with a key as in `name[key]`. */
 export function isNamed(entry: Pick<Entry, 'name'>, name: string): boolean {
   return entry.name === name || entry.name.startsWith(`${name}[`);
 }
 
-/** The entries before the first one with this name, and any key. `settled` are in their order. */
+/** The entries before the first one that {@link isNamed} so. `settled` must be in the order of settlement. */
 function entriesBefore<E extends Settled>(settled: readonly E[], name: string): readonly E[] | Problem {
   const index = settled.findIndex((entry) => isNamed(entry, name));
   const lastEnd = settled[index - 1]?.endTime ?? Number.NEGATIVE_INFINITY;
@@ -118,8 +126,8 @@ function entriesBefore<E extends Settled>(settled: readonly E[], name: string): 
 }
 
 /**
- * Leaves out the failures after which the handler has begun nothing that it keeps: a replay would only end with them again.
- * One that it has acted on stays, because the later entries depend on it.
+ * For format 0: leaves out the trailing failures, with which a replay would only fail again. A failure stays if a kept entry began after
+ * it, because the handler has then acted on it and that entry depends on it.
  */
 function withoutFinalFailures<E extends Settled>(settled: readonly E[]): readonly E[] {
   const kept: E[] = [];

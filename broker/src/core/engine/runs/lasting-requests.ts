@@ -1,7 +1,10 @@
 /**
- * Gives an ENQUEUE with a lasting request id the answer of the first one. The answer is kept by the partition that decides about the
- * id, the sequence or else the request id, and follows that routing key when partitions are added or removed. The answer to a
- * forwarded command stays where it was given, and its referral lasts as long.
+ * Deduplicates the enqueueing of jobs by a lasting request id: one that is remembered for at least a day, not for the usual minutes. A
+ * repeated ENQUEUE gets the answer of the first one.
+ *
+ * The answer is stored on the partition that the command's routing key is hashed to: the job's id or sequence name, or else the request id.
+ * It follows that key when partitions are added or removed. If the command was forwarded to the partition of earlier runs, the answer stays
+ * there, and the forwarding partition keeps a pointer to it (a referral) for as long.
  */
 
 import { verdict } from '../../protocol/claim.ts';
@@ -29,16 +32,16 @@ export const lastingRequestCommands: Processors<'LASTING_REQUEST'> = {
   },
 };
 
-/** A refusal is not remembered: it has changed nothing, so a repeat tries anew. */
+/** Runs `enqueue` unless the request has an answer already. A refusal has changed nothing and is not remembered, so a repeat tries anew. */
 export function enqueueOnce(p: Processing, command: Creation, enqueue: Processor<'PROCESS_INSTANCE_CREATION'>): Rejection | undefined {
   const { lastingDigest: digest, inputDigest, tenantId, businessId, requestId } = command.value;
   const first = p.state.lastingRequests.find(digest);
   if (first !== undefined) return refuseOtherInput(first.inputDigest, inputDigest, `has got run ${first.runKey}`) ?? answerAgain(p, first);
   const routingKey = businessId || requestId;
-  // With a referral, the command goes on to be refused as held elsewhere.
+  // IF_KNOWN asks only whether this partition knows the request. With a referral it does, and `enqueue` refuses it as held elsewhere.
   if (command.value.claim === 'IF_KNOWN' && p.state.lastingRequests.find(requestId) === undefined)
     return redirectMessage(p, routingKey) ?? refuseEra(p, command.value) ?? verdict('notHeld');
-  // Within a sequence, referrals know a request by its id.
+  // A job with an id or a sequence keeps its request id, because referrals are found by it.
   const value = { ...command.value, lastingDigest: '', inputDigest: '', requestId: businessId === '' ? '' : requestId };
   const refused =
     (command.key < 0 ? redirectMessage(p, routingKey) : undefined) ?? refuseWhenFull(p, tenantId) ?? enqueue(p, { ...command, value });
@@ -47,15 +50,15 @@ export function enqueueOnce(p: Processing, command: Creation, enqueue: Processor
   return refused;
 }
 
-/** `routingKey` is that of the request. */
+/** Stores an answer with hashes of the request's `routingKey`, by which it follows changes of the routing. */
 export function remember(p: Processing, routingKey: string, given: Partial<FirstAnswer>): void {
   const answer = firstAnswer.complete({ ...given, atMs: p.nowMs, partitionHash: messageHash(routingKey), routedBy: hashed(routingKey) });
   p.emit('LASTING_REQUEST', 'REMEMBERED', p.nextKey(), { answer });
 }
 
-/** What the answer to an ENQUEUE tells its caller. `partition`: the number of the one that has given it. */
+/** The parts of an ENQUEUE's answer that a repeat must get again. `partition`: the number of the partition that has answered. */
 export function answeredRun({ intent, key, value }: Creation, partition: number): Pick<FirstAnswer, 'runKey' | 'isRepeated' | 'isStopped'> {
-  // A run that was created here may share the reservation of another one.
+  // For a run that was just created, `runKey` may name another run whose id reservation it shares, and then does not count.
   const isNamed = value.enqueued.runKey >= 0n && (intent === 'JOINED' || key < 0);
   return {
     runKey: isNamed ? value.enqueued.runKey : wireKey(partition, value.processInstanceKey),

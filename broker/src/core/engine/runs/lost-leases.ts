@@ -1,6 +1,9 @@
 /**
- * Lost leases. A job that kills its worker sends no failure, so its leases that end without an outcome are counted. The other jobs
- * of that worker lose theirs too, and must not reach the limit with it: it is enough that they miss one of its crashes.
+ * Detects jobs that crash their workers (poison jobs). Such a job reports no failure, so the engine counts its leases that end without an
+ * outcome, and stops it at a limit.
+ *
+ * The other jobs of the crashed worker lose their leases too, and must not reach the limit along with it. So jobs with repeated losses, the
+ * suspects, are spread over time and workers. An innocent job needs to miss only one crash to finish.
  */
 
 import { LOST_ITS_LEASE } from '../../protocol/legacy-texts.ts';
@@ -18,15 +21,15 @@ import { exhaustJob } from './run-end.ts';
 
 type Job = Value<'JOB'>;
 
-/** From so many lost leases on, a job is a suspect. One is what any crash of a worker causes. */
+/** A job with so many lost leases is a suspect. One loss proves nothing, because any crash of a worker causes it. */
 const SUSPECT_LOSSES_MIN = 2;
-/** A suspect is postponed by up to one lease, but that span is within these bounds. Milliseconds. */
+/** A suspect is postponed by a random time of up to one lease duration, which is clamped to these bounds. Milliseconds. */
 const SPREAD_MS_MIN = 2_000;
 const SPREAD_MS_MAX = 60_000;
 
 /**
- * Ends a lease without an outcome. The job waits for the next worker, or gets an incident. YIELDED: its worker has vanished before
- * it confirmed the job. That happens to a job that kills at once, but also by chance, so the first time raises no incident.
+ * Ends a lease without an outcome. The job waits for the next worker, or gets an incident. YIELDED: its worker has vanished before it
+ * confirmed the job. That happens to a job that kills its worker at once, but also by chance, so the first time raises no incident.
  */
 export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: number, job: Job): ReturnType<Processing['emit']> {
   const lostLeases = job.lostLeases + (job.lostLeasesMax > 0 ? 1 : 0);
@@ -46,20 +49,23 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const problem =
     `${LOST_ITS_LEASE} ${lostLeases === 1 ? 'once' : `${lostLeases} times in a row`}: its worker stopped or stood still without an outcome. ` +
     `The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run '${retry}'.`;
-  // In format 2027, a release that crashes its workers must not undo healthy runs.
+  // With today's journals (`edition` > 0), an incident is raised instead: a release that crashes its workers must not undo healthy runs.
   const stop = p.state.journals.of(key).edition > 0 && needsUndo(p, key) ? raiseIncident : exhaustJob;
   stop(context, failure(NO_RETRIES[job.jobKind], problem), key);
   return event;
 }
 
-/** Patches must know that a step may have run without an entry, also after a lost lease that is not counted. */
+/**
+ * Notes that a durable step may have run without leaving a journal entry, even if the lost lease is not counted. A handler's version
+ * patches depend on that.
+ */
 export function asCutOff(job: Job): Job {
   return job.leaseToken === '' ? job : { ...job, wasCutOff: true };
 }
 
 /**
- * Whether a job waits because it is a suspect, or was given or handed back. It still takes the outcome of its last attempt. A failure
- * would have reset the counts.
+ * Whether a job is delayed although it has not failed: it is a suspect, or a worker has returned it, in a drain or because it could not
+ * replay it. Such a job still accepts the outcome of its last attempt. A real failure would have reset these counts.
  */
 export function isPostponed({ state, value, givenBack }: JobRow): boolean {
   return state === 'FAILED' && (value.lostLeases + value.handBacks > 0 || givenBack !== undefined) && value.recurringTime >= 0;
@@ -69,7 +75,7 @@ export function isPostponed({ state, value, givenBack }: JobRow): boolean {
 export class Suspects {
   readonly #p: Processing;
   readonly #batch: Value<'JOB_BATCH'>;
-  /** What the worker has of this partition. Undefined until a suspect asks. */
+  /** Which suspects of this partition the worker has leased. Computed only when the first suspect comes up. */
   #held: 'none' | 'suspects' | 'last chance' | undefined;
 
   constructor(p: Processing, batch: Value<'JOB_BATCH'>) {
@@ -95,7 +101,7 @@ export class Suspects {
     return true;
   }
 
-  /** Delays do not separate jobs that run for long. So on its last chance, a job shares its worker with no other suspect. */
+  /** Delays do not separate long-running jobs. So a job that one more loss would stop shares its worker with no other suspect. */
   #admit(isLastChance: boolean): boolean {
     this.#held ??= this.#findHeld();
     if (this.#held === 'last chance' || (this.#held === 'suspects' && isLastChance)) return false;
@@ -104,7 +110,7 @@ export class Suspects {
   }
 
   #findHeld(): 'none' | 'suspects' | 'last chance' {
-    // Suspects that never end would keep the others out for ever.
+    // Suspects that are given back again and again do not count, because they would keep the others out for ever.
     const isHeld = (row: JobRow): boolean =>
       row.value.lostLeasesMax > 0 && row.value.worker === this.#batch.worker && !keepsComingBack(row);
     const has = (test: (job: Job) => boolean): boolean =>
@@ -119,8 +125,8 @@ function hasLastChance({ lostLeases }: Job, lostLeasesMax: number): boolean {
 }
 
 /**
- * A random number from 0 to 1 that is mirrored at every second loss. Of two suspects, also of different partitions, each is then
- * the later one once, and is not there when the other kills the worker.
+ * The share of the maximum delay, from 0 to 1. Two successive losses use one random number, as x and 1 - x. So of any two suspects, also on
+ * different partitions, each is the later one once, and is absent when the other crashes the worker.
  */
 function shareOfSpread(partition: number, key: number, lostLeases: number): number {
   const share = randomNumbersOf(key, Uint8Array.of(partition, partition >> 8, lostLeases >> 1))();

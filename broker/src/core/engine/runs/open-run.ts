@@ -1,4 +1,7 @@
-/** Reads a run that has not ended from the state. */
+/**
+ * Reads an open run from the state, and builds the view of it that clients get. A run is the process instance of an enqueued job. It is
+ * stored either as an ordinary instance, or in compact form as a single job row (a plain run).
+ */
 import { documentOfVariables } from '../../protocol/document.ts';
 import { elementsOfRun } from '../../protocol/expand-record.ts';
 import { isJobDefinition, JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
@@ -52,7 +55,7 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
   const [state, job, creation] = [stateOfRun(p, run), run.job?.value, creations.get(key)?.value];
   const incident = state === 'FAILED' ? incidents.table.get(incidents.ofJob(run.jobKey))?.value : undefined;
   return runView.complete({
-    // The view takes the options for which it has a field.
+    // This copies the options for which the view has a field.
     ...job?.run,
     type: p.models.element(processDefinitionKey, JOB_TASK_ID).name,
     tenantId,

@@ -1,4 +1,9 @@
-/** Starts and completes a run with one event each. The result must be that of the lifecycle: `test/features/runs/plain-runs.test.ts` compares them. */
+/**
+ * The fast path of enqueued jobs. A plain run is the compact form of an enqueued job: one job row, without rows for its process instance
+ * and variables. It starts and completes with one event each, in place of the many of the BPMN lifecycle.
+ *
+ * The outcome must be the same as with the lifecycle, down to the keys. `test/features/runs/plain-runs.test.ts` compares the two.
+ */
 import { documentMembers, documentOfVariables } from '../../protocol/document.ts';
 import { JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
 import type { RecordOf } from '../../protocol/record.ts';
@@ -18,7 +23,7 @@ import { completedRunOf } from './whole-run.ts';
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 export type PlainInput = Pick<Value<'PLAIN_RUN'>, 'input' | 'inputCount'>;
 
-/** With a longer result, the lifecycle may need a second step. */
+/** With a longer result, the lifecycle might need a second engine step, which one event cannot imitate. */
 const RESULT_LENGTH_MAX = STEP_BYTES_MAX / 4;
 /** Two quotes, a colon, and a comma or the closing brace. */
 const MEMBER_SYNTAX_LENGTH = 4;
@@ -39,7 +44,7 @@ export function plainInput(
   return { input: length === variables.length ? variables : documentOfVariables(members), inputCount: members.length };
 }
 
-/** The keys of the instance, its variables and its creation must be taken already. */
+/** Writes the start event. The caller must have used up the keys that the instance, its variables and its creation would have. */
 export function startPlainRun(
   p: Processing,
   creation: Creation,
@@ -55,7 +60,7 @@ export function startPlainRun(
   offerNewJob(p, key, job, plan);
 }
 
-/** Completes an open job with its run, and returns true, if that is plain and nothing else depends on its end. */
+/** Completes a job together with its run, and returns true, if the run is plain and has no journal, messages or suspension to handle. */
 export function completePlainRun(p: Processing, command: RecordOf<'JOB'>, row: JobRow): boolean {
   const { value, input } = row;
   if (input === undefined) return false;

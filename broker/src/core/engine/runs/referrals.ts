@@ -1,6 +1,9 @@
 /**
- * Sends a gateway to the partition that has the runs of an id or a sequence. That partition remembers the request, so a repeat must
- * get there even if the runs have ended meanwhile.
+ * Referrals tell a gateway which partition has the open runs of an id or a sequence name, when a change of the routing has given the id to
+ * this partition and left the runs elsewhere.
+ *
+ * That other partition then handles the request and remembers its answer. So the referral is stored here, too: a repeat of the request must
+ * get to the same partition even if the runs have ended meanwhile.
  */
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -17,7 +20,7 @@ export function hasStayed(p: Processing, runKey: bigint): boolean {
   return partitionOfKey(runKey) === p.config.partition && counterOfKey(runKey) > p.state.moves.lastMovedKey;
 }
 
-/** Of these runs, the one that is frozen for a move. */
+/** The one of these runs that is frozen: it is moving to another partition, so its element rows are gone from here. */
 export function frozenAmong(p: Processing, keys: readonly number[]): bigint | undefined {
   const key = keys.find((one) => p.state.elements.get(one) === undefined);
   return key === undefined ? undefined : wireKey(p.config.partition, key);
@@ -33,21 +36,21 @@ export function referralOf(p: Processing, request: Request): bigint | undefined 
   return runKey < 0n ? undefined : runKey;
 }
 
-/** Answers with the key under which the gateway goes on. */
+/** Answers with the key of the run to which the gateway must forward the request, and remembers that for a repeat. */
 export function refer(p: Processing, request: Request, otherKey: bigint): undefined {
   const isNoted = request.requestId !== '' && !hasStayed(p, otherKey);
   if (isNoted) note(p, request, otherKey);
   p.answer(p.compose('RUN', 'ANSWERED', -1, { otherKey }));
 }
 
-/** The gateway has found neither the runs nor its request there. Returns false if the request was not referred from here. */
+/** Ends a referral whose target has neither the runs nor the request. Returns false if the request was not referred from here. */
 export function endReferral(p: Processing, request: Request): boolean {
   if (referralOf(p, request) === undefined) return false;
   note(p, request, -1n);
   return true;
 }
 
-/** `runKey`: -1 ends the referral. */
+/** Stores a referral to the run `runKey`; -1 ends the referral. */
 function note(p: Processing, request: Request, runKey: bigint): void {
   const { tenantId, businessId, requestId } = request;
   if (!requestId.endsWith(LASTING_PART)) return void p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), noteOf(request, runKey));

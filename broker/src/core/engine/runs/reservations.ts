@@ -1,4 +1,8 @@
-/** Writes, changes and moves id reservations, on this partition or through a delivery. `reserved-ids.ts` says when. */
+/**
+ * Writes, changes and moves id reservations. A reservation is the row that keeps a second run from taking an id. It is on the partition
+ * that the id is hashed to, the id's owner. A change for another partition or cluster travels as a delivery, which is repeated until it is
+ * acknowledged. `reserved-ids.ts` decides when reservations change.
+ */
 import { partitionOfKey } from '../../protocol/key.ts';
 import { deliveryOfReservation } from '../../protocol/legacy-reservations.ts';
 import { type IdReservation, idReservation } from '../../protocol/values/run-id.ts';
@@ -6,7 +10,7 @@ import type { Processing, Processors } from '../processing/processing.ts';
 import { dispatchMessage } from '../routing/fleet-deliveries.ts';
 import { decides } from '../routing/routing.ts';
 
-/** Most reservations that one step migrates. */
+/** Old releases stored reservations as buffered messages. One engine step converts at most so many of them. */
 export const MIGRATED_AT_ONCE_MAX = 1_000;
 
 const NO_KEYS: readonly number[] = [];
@@ -27,7 +31,10 @@ export function sendToReservation(p: Processing, change: IdReservation): void {
   if (!decides(p, change.businessId) || !changeReservation(p, change)) dispatchMessage(p, deliveryOfReservation(change, false));
 }
 
-/** Asks no former owner. `messageKey`: the row that stays here until the acknowledgement. */
+/**
+ * Sends a reservation, or a change of it, straight to the id's present owner, without asking former owners on the way. `messageKey`: the
+ * row that stays here until the acknowledgement.
+ */
 export function sendToOwner(p: Processing, reservation: IdReservation, isMoved: boolean, messageKey = -1): void {
   const { era = 0, clusters = [] } = p.state.fleet.list ?? {};
   dispatchMessage(p, { ...deliveryOfReservation(reservation, isMoved), messageKey, era, asked: clusters.map(({ id }) => id) });
@@ -44,8 +51,12 @@ export function precedes(key: bigint, other: bigint): boolean {
 }
 
 /**
- * Changes a reservation, unless another run has the id. Returns false if it is not held here. With a time to live, `latestKey` is the run
- * that has ended last. Without one, it is a run that joins; or it is `runKey`, and the id is freed. See also {@link handBack}.
+ * Applies a change to a reservation, unless another run has the id by now. Returns false if the reservation is not on this partition. The
+ * fields of `change` say what has happened:
+ *
+ * - With a time to live: the run `latestKey` has ended, and the id stays reserved for that time. If `latestKey` is older than `runKey`, the
+ *   reservation returns to that run instead ({@link handBack}).
+ * - Without one: the run `latestKey` joins the reservation. If `latestKey` equals `runKey`, the id is freed instead.
  */
 export function changeReservation(p: Processing, change: IdReservation): boolean {
   const key = p.state.runIds.keyOf(change);
@@ -53,7 +64,7 @@ export function changeReservation(p: Processing, change: IdReservation): boolean
   if (held === undefined || held.isLeaving) return false;
   const { runKey, latestKey, timeToLive } = change;
   if (held.runKey !== runKey) return true;
-  // It keeps its key, because the search for held routing keys looks at each key once.
+  // The row keeps its key, because the scan for ids that belong to other clusters visits each key only once.
   if (timeToLive > 0 && precedes(latestKey, runKey))
     writeReservation(p, 'HELD', key, { ...held, runKey: latestKey, latestKey, requestId: '' });
   else if (timeToLive > 0) {
@@ -66,7 +77,7 @@ export function changeReservation(p: Processing, change: IdReservation): boolean
   return true;
 }
 
-/** Takes what has reached the owner: a reservation that `isMoved`, or a change that has found none on its way. */
+/** Stores what has arrived at the id's owner: a moved reservation (`isMoved`), or a change that has met no reservation on its way. */
 export function receiveReservation(p: Processing, sent: IdReservation, isMoved: boolean): void {
   if (isMoved ? isReservedAlready(p, sent) : sent.latestKey !== sent.runKey && sent.timeToLive <= 0) return;
   const [key, reservation] = [p.nextKey(), { ...sent, deadline: Math.min(Number.MAX_SAFE_INTEGER, p.nowMs + sent.timeToLive) }];
@@ -74,7 +85,7 @@ export function receiveReservation(p: Processing, sent: IdReservation, isMoved: 
   if (reservation.timeToLive <= 0) writeReservation(p, 'RELEASED', key, reservation);
 }
 
-/** A reservation comes back if the drain ends while it is under way. Then it replaces the row that it has left. */
+/** Whether the id is taken here. If a cluster's drain ends while a reservation is leaving, it returns and replaces the row that it left. */
 function isReservedAlready(p: Processing, sent: IdReservation): boolean {
   const key = p.state.runIds.keyOf(sent);
   const held = p.state.runIds.get(key);
@@ -85,7 +96,7 @@ function isReservedAlready(p: Processing, sent: IdReservation): boolean {
 
 /** Sends a reservation away from a cluster that drains, or no longer owns its routing key. */
 export function moveReservation(p: Processing, key: number, reservation: IdReservation): void {
-  // One that is leaving without a delivery has come from another partition, which gets the acknowledgement.
+  // A leaving row without a pending delivery was transferred from another partition. That one gets the acknowledgement, so the row can go.
   if (reservation.isLeaving ? p.state.fleetDeliveries.pending.total === 0 : reservation.deadline <= p.nowMs)
     writeReservation(p, 'RELEASED', key, reservation);
   else if (!reservation.isLeaving) sendToOwner(p, { ...reservation, timeToLive: reservation.deadline - p.nowMs }, true, key);

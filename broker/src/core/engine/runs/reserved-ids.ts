@@ -1,4 +1,10 @@
-/** When runs take, share, keep and free their ids and sequences. */
+/**
+ * Decides when runs take, share, keep and free the reservations of their ids. A run is the process instance of an enqueued job. A
+ * reservation is the row that keeps a second run from taking an id. It is on the partition that the id is hashed to, the id's owner.
+ *
+ * A sequence, a named group of runs that execute one after another, is reserved like an id. Overlapping runs of one id can share a
+ * reservation: they then have the same `runKey`, the key of the run that took it.
+ */
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -23,10 +29,10 @@ import {
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
-/** The ids that one partition holds: those of running jobs, and those that are kept after the end. */
+/** Limit for the reservations of one partition: those of open runs, and those that are kept after the end. */
 export const RESERVED_IDS: SharedLimit = { sharedMax: 10_000_000, tenantShare: 10_000, totalMax: 12_500_000 };
 
-/** An id is held for so long after the delay, in case the end of its run is lost with a cluster. Milliseconds. */
+/** An open run's reservation expires so long after the run's delay, in case the news of its end is lost with a cluster. Milliseconds. */
 export const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
 
 /** Undefined: the id of the command is free. */
@@ -35,7 +41,7 @@ export function findReservation(p: Processing, creation: Creation): IdReservatio
   return held !== undefined && held.deadline > p.nowMs ? held : undefined;
 }
 
-/** Tells the reservation in `runKey`, wherever it is, of a further run that shares it. */
+/** Tells the reservation of a creation, wherever it is, that the run `latestKey` now shares it. */
 export function shareReservation(p: Processing, creation: Creation, latestKey: bigint): void {
   sendToReservation(p, { ...reservationOf(creation, 0), latestKey });
 }
@@ -64,8 +70,8 @@ export function idInSequence(creation: Creation): Creation {
 }
 
 /**
- * Takes the id of a new run in a sequence. If the reservations are elsewhere, a brief one here keeps out duplicates until that has got
- * there.
+ * Reserves the id that a new run has within its sequence. If the sequence's reservation is on another partition, the id's is sent there,
+ * and a short-lived one here keeps out duplicates until it has arrived.
  */
 export function reserveIdInSequence(p: Processing, created: Creation): void {
   const id = idInSequence(created);
@@ -79,11 +85,14 @@ function keepIdInSequence(p: Processing, creation: Creation, isFreed: boolean): 
   const isDecided = decides(p, creation.businessId);
   if (isDecided && ownsRoutingKey(p, creation.businessId)) return sendToReservation(p, kept);
   changeReservation(p, isDecided ? kept : { ...kept, timeToLive: Math.min(kept.timeToLive, REQUEST_KEPT_MS) });
-  // A former owner is asked only while it has rows from before the change.
+  // The present owner must get the news too, because a former owner is asked only while it has rows from before the change.
   sendToOwner(p, kept, false);
 }
 
-/** Must be called before an instance ends. Its id stays taken for `keepIdMs`, wherever it is held, unless it `isFreed` or debounced. */
+/**
+ * Must be called before an instance ends. Its id stays reserved for `keepIdMs`, unless `isFreed` is set. A debounced run keeps the id only
+ * for the time left from the completed run whose id it took.
+ */
 export function keepId(p: Processing, processInstanceKey: number, isFreed = false): void {
   const row = p.state.creations.get(processInstanceKey);
   if (row === undefined || row.isCalled === true) return;
@@ -93,13 +102,15 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
   const { debounceMs, keepIdMs, latestWins, keptUntilMs } = row.value.enqueued;
   const timeToLive = debounceMs > 0 ? keptUntilMs - p.nowMs : keepIdMs;
   if (isFreed || timeToLive <= 0) return giveIdUp(p, row.value, processInstanceKey);
-  // A later call may have shortened the time for which the id was to note the request of the first.
+  // The reservation also deduplicates the first request. If a later call has shortened its life, that request needs a row of its own.
   if ((latestWins || debounceMs > 0) && timeToLive < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
   const [reservation, ownKey] = [reservationOf(row.value, timeToLive), wireKey(p.config.partition, processInstanceKey)];
   sendToReservation(p, precedes(reservation.runKey, ownKey) ? { ...reservation, latestKey: ownKey } : reservation);
 }
 
-/** Another run that is still open gets the id. Without a reservation, a new owner of the id would not find it. */
+/**
+ * Passes the id to another open run that has it, or else frees it. Without a reservation, a new owner of the id would not find that run.
+ */
 function giveIdUp(p: Processing, creation: Creation, endingKey: number): void {
   const keys = p.state.creations.runningWith(creation).filter((key) => key !== endingKey);
   const { runKey } = creation.enqueued;
@@ -116,13 +127,16 @@ function giveIdUp(p: Processing, creation: Creation, endingKey: number): void {
     sendToReservation(p, { ...reservationOf(creation, 0), runKey: heirKey, latestKey: ownKey });
 }
 
-/** A debounced run has no reservation if another run had the id at its start. The newest gets one, unless a later run has taken the id. */
+/**
+ * A debounced run has no reservation if another run had the id at its start. This gives one to the newest such run, and returns its key,
+ * unless another open run has a reservation.
+ */
 function inherit(p: Processing, creation: Creation, keys: readonly number[]): number | undefined {
   const isDebounced = (key: number): boolean => (p.state.creations.get(key)?.value.enqueued.debounceMs ?? 0) > 0;
   const heir = keys.findLast((key) => reservationKeyOf(p, key) < 0n && isDebounced(key) && needsId(p, key));
   if (heir === undefined || keys.some((key) => reservationKeyOf(p, key) >= 0n && needsId(p, key))) return undefined;
   const [reservation, ownKey] = [reservationOf(creation, 0), wireKey(p.config.partition, heir)];
-  // A reservation can only be handed back to an earlier run, so a later one shares it.
+  // A reservation can only be renamed to an earlier run. So a later run shares it under the existing `runKey`.
   p.emit('RUN_ID', 'INHERITED', heir, { hold: precedes(ownKey, reservation.runKey) ? { ...reservation, runKey: ownKey } : reservation });
   return heir;
 }
@@ -145,15 +159,15 @@ export function isShared(p: Processing, creation: Creation, exceptKey = -1): boo
   return creations.runningWith(creation).some((key) => shares(key) && needsId(p, key));
 }
 
-/** Frees the id of a creation, wherever it is held, unless another run than that of its `runKey` has it. */
+/** Frees the id of a creation, wherever its reservation is, unless that has another `runKey` by now. */
 export function freeId(p: Processing, creation: Creation): void {
   keepOwnRequest(p, creation);
   sendToReservation(p, reservationOf(creation, 0));
 }
 
 /**
- * Notes that the runs of a reservation have ended, unless one later than `latestKey` has joined them. The id stays taken.
- * A former owner begins no runs, so it hands the reservation to the present one.
+ * Notes that the runs of a reservation have ended, unless a run later than `latestKey` has joined them. The id stays taken. A former owner
+ * of the id starts no runs, so it sends the reservation to the present owner instead.
  */
 export function markOver(p: Processing, reservation: IdReservation, latestKey: bigint, isFormerOwner: boolean): void {
   if (reservation.latestKey !== latestKey) return;
@@ -166,7 +180,10 @@ function keepOwnRequest(p: Processing, creation: Creation): void {
   if (findReservation(p, creation)?.runKey === creation.enqueued.runKey) keepRequest(p, creation);
 }
 
-/** An id that ends early cannot tell a repeat of its request any more, so that gets the row which {@link notesRequest} has saved. */
+/**
+ * A reservation can double as the record of its request ({@link notesRequest}). Before such a reservation ends early, this stores the
+ * request in a row of its own, so that a repeat is still recognized.
+ */
 function keepRequest(p: Processing, creation: Creation): void {
   const reservation = findReservation(p, creation);
   if (reservation === undefined || reservation.requestId === '') return;

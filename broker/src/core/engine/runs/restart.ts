@@ -1,4 +1,7 @@
-/** Begins a run anew. It gets another job, so no worker can mix up the two journals or their idempotency keys. */
+/**
+ * Restarts a run (an enqueued job) with a new input at its handler's request, like continue-as-new. The process instance stays, but gets a
+ * new job, so no worker can mix up the old and the new journal of durable steps, or their idempotency keys.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import { allAttempts } from '../jobs/attempt-numbers.ts';
 import { createJob } from '../jobs/jobs.ts';
@@ -14,7 +17,7 @@ export function restartRun(context: ElementContext, jobKey: number, job: Job, in
   const { type, priority, processInstanceKey, bpmnProcessId, tenantId, enqueuedAt, parkDelayMs } = job;
   const run = { ...job.run, renewedIn: 1, hasReceived: hasReceived(p, jobKey, job), hasRestarted: true };
   withdrawEntries(p, jobKey);
-  // The time for which the history keeps the run must not begin yet.
+  // The run goes on, so this event must not start the retention time after which the history deletes it.
   p.emit('JOB', 'COMPLETED', jobKey, { ...job, run: { ...job.run, keepCompletedMs: -1 } });
   replaceLocal(p, job, context.key, '{}');
   replaceLocal(p, job, processInstanceKey, input);
@@ -23,7 +26,7 @@ export function restartRun(context: ElementContext, jobKey: number, job: Job, in
   p.emit('RUN', 'RESTARTED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, jobKey });
 }
 
-/** Whether a run has ever taken a message. */
+/** Whether a run has ever consumed a message from its mailbox, also before earlier restarts. */
 export function hasReceived(p: Processing, jobKey: number, { run }: Job): boolean {
   return (
     run.hasReceived ||

@@ -1,4 +1,4 @@
-/** The condition of a retry. The engine checks it for an open run, and the gateway for one that has ended. */
+/** Checks the `ifStates` precondition of a manual retry of a job. The engine uses it for an open run, the gateway for an ended one. */
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { RunState } from '../../protocol/values/run.ts';
 

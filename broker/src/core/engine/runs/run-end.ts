@@ -1,4 +1,7 @@
-/** Ends a run before it has a result: when it is canceled or replaced, and when it fails for good. */
+/**
+ * Ends a run before it has a result: when it is canceled or replaced, and when it fails for good. A run is the process instance of an
+ * enqueued job. If its durable steps have undo functions, a worker runs those first.
+ */
 
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -22,7 +25,7 @@ export function endRun(p: Processing, key: number): void {
   if (!beginUndo(p, key)) terminateRun(p, key);
 }
 
-/** Terminates a run, and frees its id. Its task does not wait for a follow-up, so the same command can start the next run. */
+/** Terminates a run and frees its id. The task is terminated at once and not in a follow-up, so the same command can start the next run. */
 export function terminateRun(p: Processing, key: number): void {
   const root = contextOf(p, key);
   if (root === undefined || root.instance.state === 'TERMINATING') return;
@@ -33,13 +36,13 @@ export function terminateRun(p: Processing, key: number): void {
   if (task !== undefined && task.instance.state !== 'TERMINATING') terminateElement(task);
 }
 
-/** A job gets no further attempt: its run ends as failed if it has asked for that, or else it gets an incident. */
+/** Handles a job without further attempts: its run ends as failed if its options say so. Otherwise the job gets an incident. */
 export function exhaustJob(context: ElementContext, failure: Failure, jobKey: number, elementId?: string): void {
   const { p } = context;
   const { processInstanceKey, processDefinitionKey } = context.instance;
   const ends = p.state.jobs.get(jobKey)?.value.run.failsWhenExhausted === true && p.state.journals.of(jobKey).undoing === undefined;
   const root = p.state.elements.get(processInstanceKey);
-  // A migration may have made it the task of a deployed process.
+  // After a migration the job may be a task of a deployed process, which cannot end as failed.
   if (!ends || lacksOnlyOutcomes(p, jobKey) || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
     return raiseIncident(context, failure, jobKey, elementId);
   if (!beginUndo(p, processInstanceKey, { failureType: 'Failed', failureMessage: failure.problem }))
@@ -48,9 +51,9 @@ export function exhaustJob(context: ElementContext, failure: Failure, jobKey: nu
 
 export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number, failureMessage: string): void {
   const { run, type, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = p.state.jobs.known(jobKey).value;
-  // A retry would open them anew, and they would take a message.
+  // Settles the receives that have lost a race. Otherwise a retry would open them again, and they would consume a message.
   loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
-  // A retry takes the variables over without their mark.
+  // Drops the checkpoint of the failed step, because a retry could not tell it from the job's own variables.
   endStepCheckpoints(p, jobKey);
   keepOpenChildren(p, jobKey);
   const errorMessage = p.redacted(failureMessage);

@@ -1,4 +1,9 @@
-/** Adds the message of RUN SEND to the mailbox of a run, which it may have to start. */
+/**
+ * Adds the message of RUN SEND to the mailbox of a run, which it may have to start. A run is the process instance of an enqueued job. Its
+ * handler receives from the mailbox.
+ *
+ * With `orEnqueue`, a run is started if the id has none. With `reachesFailed`, a failed run stores the message for its retry.
+ */
 
 import { messageValue } from '../../protocol/entry-values.ts';
 import { wireKey } from '../../protocol/key.ts';
@@ -28,7 +33,7 @@ const MAILBOX_BYTES_MAX = 4 * 1024 * 1024;
 /** All of a failed run must fit into the command of its retry. */
 const FAILED_RUN_BYTES_MAX = 3 * 1024 * 1024;
 
-/** Of the runs with one id, the one whose handler can receive a message first. */
+/** Of the open runs with one id, the one whose handler will be the first to receive. */
 export function recipientAmong(p: Processing, runs: readonly OpenRun[]): OpenRun | undefined {
   const able = runs.filter((run) => run.job !== undefined && !isUndoing(p, run));
   return able.findLast((run) => !waitsForTurn(run)) ?? able[0];
@@ -56,7 +61,7 @@ export function sendTo(
 /** Answers the command, and returns the value of its message. */
 function accept(p: Processing, asked: Asked, key: number, isEnqueued: boolean): string | Rejection {
   const value = messageValue(asked.messageName, asked.variables);
-  // One that fits no journal would block all behind it.
+  // A message that is too large for a journal could never be received, and would block all messages behind it.
   const bytesMax = Math.floor(journalBytesMax(p) / 2);
   if (utf8Length(value) > bytesMax)
     return rejection(
@@ -68,7 +73,7 @@ function accept(p: Processing, asked: Asked, key: number, isEnqueued: boolean): 
   return value;
 }
 
-/** The run that will end as failed when its steps are undone, and takes the message for its retry. `key`: that of the command. */
+/** The addressed run, if it is undoing its steps and will then end as failed. It keeps the message for its retry. `key`: the command's. */
 export function failingRecipient(p: Processing, asked: Asked, key: number): OpenRun | undefined {
   if (!asked.reachesFailed) return undefined;
   const run = asked.businessId === '' ? openRun(p, key) : openRunsWith(p, asked).at(-1);
@@ -83,8 +88,8 @@ export function failedRecipient(p: Processing, asked: Asked, key: number): Faile
   const run = namedFailedRun(p, key, asked);
   if (run === undefined || run.nextKey >= 0n || !isAllowed(asked.scopes, run.tenantId, run.bpmnProcessId)) return undefined;
   if (asked.businessId === '') return run;
-  // A later run of the id may be on another partition, unless the gateway has looked there and names this one.
-  // Without a proxy, which makes a claim, nobody looks into other clusters.
+  // Only the latest run of the id may take the message. A later one may be on another partition, unless the gateway has looked there and
+  // names this run by its key. Other clusters matter only if a proxy has sent the command, which then has a `claim`.
   const knowsAll = asked.claim === 'NONE' ? decides(p, asked.businessId) : !mayHaveRunsElsewhere(p, asked.businessId);
   const isLatest = key < 0 ? knowsAll && !mayBeReservedByAnother(p, run) : key === run.processInstanceKey;
   return isLatest && recipientAmong(p, openRunsWith(p, asked)) === undefined ? run : undefined;
@@ -111,7 +116,10 @@ export function sendToFailed(p: Processing, asked: Asked, run: FailedRun): Rejec
   return undefined;
 }
 
-/** For an id without a recipient here. If its run may be elsewhere, the gateway gets the key, and frees the id unless it finds the run. */
+/**
+ * Starts a run for an id that has no recipient here, and sends to it. If the id's run may be on another partition, the gateway gets that
+ * run's key instead, and frees the id unless it finds the run.
+ */
 export function enqueueAndSend(p: Processing, asked: Asked): Rejection | undefined {
   const { era, claim, orEnqueue } = asked;
   const creation = { ...creationWith(asked), era, claim };
@@ -129,8 +137,9 @@ export function enqueueAndSend(p: Processing, asked: Asked): Rejection | undefin
 }
 
 /**
- * The input of the oldest unread message that would have started a run, if this one had completed before it came. A run that has
- * taken none does not count those that it has inherited, whose keys are below its own. That ends the chain.
+ * For a run that completes: the `orEnqueue` input of its oldest unread message that has one. That message would have started a run had it
+ * come a moment later, so it starts a successor now. A run that has received nothing ignores the messages that it has inherited, whose keys
+ * are below its own. Otherwise successors could follow each other for ever.
  */
 export function unreadInput(p: Processing, jobKey: number, job: Value<'JOB'>): string | undefined {
   const { journals } = p.state;

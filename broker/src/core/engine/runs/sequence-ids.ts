@@ -1,5 +1,6 @@
 /**
- * What ENQUEUE does about an id within a sequence. It is held under the routing key of the sequence, so one partition decides about both.
+ * Deduplicates an enqueued job that has both an id and a sequence, a named group of runs that execute one after another. The id's
+ * reservation is stored on the partition that the sequence name is hashed to, so one partition decides about both.
  */
 import { verdict } from '../../protocol/claim.ts';
 import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
@@ -27,7 +28,10 @@ export function admitId(p: Processing, value: Creation, isForwarded: boolean): '
   return 'answered';
 }
 
-/** The ids have left with the reservation of their sequence, even if its runs are still here. */
+/**
+ * Redirects a command if the sequence's reservation has moved away. The reservations of its ids went along, even if its runs are still
+ * here.
+ */
 function toOwner(p: Processing, value: Creation): Rejection | undefined {
   const hasLeft = value.claim === 'IF_HELD' && findReservation(p, value) === undefined;
   return redirectMessage(p, value.businessId) ?? (hasLeft ? (refuseEra(p, value) ?? verdict('notHeld')) : undefined);

@@ -1,6 +1,9 @@
 /**
- * Sequences: runs that wait for each other. A caller names a sequence, or runs form one because they have the same id and
- * `ifExists: 'after'`. `isInSequence` and `isSequence` mean only a named one.
+ * Sequences: runs that wait for each other. A caller names a sequence, or runs form one because they have the same id and `ifExists:
+ * 'after'`. `isInSequence` and `isSequence` mean only a named one.
+ *
+ * A run is the process instance of an enqueued job. The runs of a sequence stay on one partition, even if a change of the routing gives
+ * their id or name to another one.
  */
 import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -14,18 +17,21 @@ import { creationWith, freeId } from './reserved-ids.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
-/** Only enqueued runs are in sequences. So the end of one of many overlapping runs of a schedule need not look at the others. */
+/**
+ * The creation of an enqueued run; undefined for a called or scheduled one. Only enqueued runs form sequences, so the end of a scheduled
+ * run need not look at the many that may overlap it.
+ */
 function ownCreation({ state }: Processing, key: number): Creation | undefined {
   const row = state.creations.get(key);
   return row === undefined || row.isCalled === true || row.value.enqueued.idScope === '' ? undefined : row.value;
 }
 
-/** The oldest first. */
+/** The open enqueued runs with an id, the oldest first. */
 export function sequenceOfId(p: Processing, id: BusinessId): readonly OpenRun[] {
   return openRunsWith(p, id).filter(({ instance }) => ownCreation(p, instance.key) !== undefined);
 }
 
-/** The run of an id or a sequence that is moving away from here. */
+/** The run of an id or a sequence that is frozen because it is moving to another partition. */
 export function frozenOfSequence(p: Processing, creation: Creation): bigint | undefined {
   const { creations } = p.state;
   const first = isInSequence(creation) ? creations.firstOfSequence(creation) : undefined;
@@ -37,26 +43,26 @@ export function isAway(p: Processing, { claim, businessId }: Creation): boolean 
   return claim === 'IF_HELD' || !decides(p, businessId);
 }
 
-/** Whether a new run joins earlier ones on this partition, although it {@link isAway}. */
+/** Whether a new run joins earlier ones on this partition, although another partition or cluster owns their id or sequence. */
 export function joinsAway(p: Processing, creation: Creation): boolean {
   if (creation.businessId === '' || !isAway(p, creation)) return false;
   const isHere = isInSequence(creation) ? p.state.creations.firstOfSequence(creation) !== undefined : sequenceOfId(p, creation).length > 0;
   return isHere && frozenOfSequence(p, creation) === undefined;
 }
 
-/** The key in the reservation that a new run shares with the earlier ones: -1 if they have none. Undefined: it shares nothing. */
+/** The `runKey` of the id reservation that a new run shares with earlier runs; -1 if they have none. Undefined: it shares nothing. */
 export function sharedKeyOf(p: Processing, creation: Creation): bigint | undefined {
   const { creations } = p.state;
   if (isInSequence(creation)) return creations.get(creations.firstOfSequence(creation))?.value.enqueued.runKey;
   if (!joinsAway(p, creation)) return undefined;
   const sequence = sequenceOfId(p, creation).flatMap(({ instance }) => creations.get(instance.key)?.value.enqueued ?? []);
   const { debounceMs, latestWins } = creation.enqueued;
-  // As where the id belongs, a debounce alone takes it only from a debounced run.
+  // The same rule as on the id's owner: without `latestWins`, a debounced run takes the reservation only from another debounced run.
   const givers = debounceMs > 0 && !latestWins ? sequence.slice(-1).filter((last) => last.debounceMs > 0) : sequence;
   return givers.findLast(({ runKey }) => runKey >= 0n)?.runKey ?? -1n;
 }
 
-/** Must be called just before the last event of an instance. */
+/** Queues RUN ADVANCE, which starts the run that waits behind this one. Must be called just before the last event of an instance. */
 export function passTurn(p: Processing, key: number): void {
   const creation = ownCreation(p, key);
   if (creation === undefined) return;
@@ -79,7 +85,10 @@ export function advanceSequence(p: Processing, asked: Value<'RUN'>): void {
   offerJobAt(p, run.jobKey, value, run.job.value.recurringTime);
 }
 
-/** Whether a run waits for another one, or another one for it. They find each other only on one partition, and with their process. */
+/**
+ * Whether a run waits for another one, or another one for it. Such a run must neither move nor be migrated: the runs find each other only
+ * on one partition and by their process id.
+ */
 export function waitsOrIsAwaited(p: Processing, key: number): boolean {
   const creation = ownCreation(p, key);
   const run = creation && openRun(p, key);

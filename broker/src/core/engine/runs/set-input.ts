@@ -1,4 +1,4 @@
-/** Replaces the input of an open run. */
+/** Replaces the input of an enqueued job whose process instance, its run, is still open. */
 
 import { assignBuckets } from '../jobs/limits/job-keys.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -7,7 +7,7 @@ import type { OpenRun } from './open-run.ts';
 
 export function setInput(p: Processing, { instance, jobKey }: OpenRun, input: string): void {
   replaceLocal(p, instance, instance.key, input);
-  // The key of a limit may depend on the input.
+  // A concurrency or rate limit may group jobs by an expression over the input, so the job's group is computed again.
   const job = p.state.jobs.get(jobKey)?.value;
   const limit = job && p.state.jobLimits.ofJob(job.type, job.run.queue);
   if (limit !== undefined) assignBuckets(p, limit, [jobKey]);

@@ -1,4 +1,4 @@
-/** Starts the instance of an enqueued job. */
+/** Starts the process instance of an enqueued job (a run), whose generated definition has a single task, and creates its job. */
 import { isJobDefinition, JOB_TASK_ID, jobProcessId } from '../../protocol/job-definition.ts';
 import { partsOfJobId } from '../../protocol/job-id.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
@@ -20,14 +20,14 @@ import type { ProcessRow } from '../state/definitions.ts';
 
 const NO_HEADERS = {};
 
-/** The queues in which runs of one type and tenant wait on a partition. Each activation looks at all of them. */
+/** Most named queues in which the runs of one type and tenant may wait on a partition, because each activation looks at all of them. */
 const QUEUES_MAX = 100;
 
-/** What only some runs begin with. */
+/** Optional facts about a new run: its id, whether it waits for an earlier run, and what it continues. */
 export interface RunStart {
   readonly id?: string;
   readonly isBlocked?: boolean;
-  /** The idempotency key of the run that it continues. */
+  /** For a retry: the idempotency key of the failed run's job. */
   readonly jobId?: string;
 }
 
@@ -52,8 +52,8 @@ export function takenProblem(processId: string): string {
 }
 
 /**
- * Activates an instance of a job definition, whose variables are written already, and creates its job. The start event is skipped,
- * and nothing is queued: so the options need not be stored.
+ * Activates an instance of a job definition, whose variables are written already, and creates its job. The start event is skipped, and no
+ * follow-up command is queued, so the options need not be stored in between.
  */
 export function startJob(p: Processing, instance: NewInstance, options: JobOptions, start: RunStart = PLAIN): void {
   const { processInstanceKey, processDefinitionKey } = instance;
@@ -98,7 +98,7 @@ export function planOf(p: Processing, definitionKey: number, options: JobOptions
 export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> {
   const run = runOptionsOf(options, id);
   if (!jobId) return { enqueuedAt: p.nowMs, run, customHeaders: NO_HEADERS };
-  // It has the idempotency keys of the run that it continues, so it must not take the input of another call.
+  // A retry has the idempotency keys of the old run. `hasRestarted` keeps a later call with the same id from replacing its input.
   return {
     enqueuedAt: p.nowMs,
     run: { ...run, hasRestarted: true },
@@ -106,7 +106,7 @@ export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }
   };
 }
 
-/** Runs without options share one object, which a batch of records has only once. */
+/** Runs with default options share one object, so a batch of records encodes it only once. */
 export function runOptionsOf(options: JobOptions, id: string): RunOptions {
   const { id: inner } = options.inSequence;
   if (id === '' && inner === '') {

@@ -1,6 +1,7 @@
 /**
- * A running instance stays where it is when a change of the routing gives its business id to another partition. That partition
- * gets a reservation of the id, as for the id of a run, and refuses a second instance until the first has ended.
+ * Keeps business ids unique across a change of the routing. A running instance stays where it is when the change gives its business id to
+ * another partition; it is then a stray. The other partition gets a reservation of the id, a row that refuses a second instance until the
+ * first has ended.
  */
 import { partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { type IdReservation, idReservation } from '../../protocol/values/run-id.ts';
@@ -17,9 +18,7 @@ export const STRAY_RESERVATIONS_LEVEL = 6;
 /** Keeps these reservations apart from those of runs. */
 const SCOPE_PREFIX = 'millrace:instance:';
 
-/**
- * Whether the business id of an instance keeps out a second one. Runs have reservations of their own, and scheduled instances may overlap.
- */
+/** Whether an instance's business id needs this protection. Enqueued jobs have reservations anyway, and scheduled instances may overlap. */
 function isUnique(row: CreationRow | undefined): row is CreationRow {
   if (row === undefined || row.isCalled === true || row.value.businessId === '' || row.value.enqueued.idScope !== '') return false;
   return !row.value.businessId.startsWith(scheduleRoutingKey(''));
@@ -32,7 +31,7 @@ function reservationOf({ tenantId, bpmnProcessId, businessId }: BusinessId, runK
 /** The reservation that another partition needs for an instance of this one; undefined if it needs none. */
 export function reservationOfInstance(p: Processing, key: number): IdReservation | undefined {
   const row = p.state.creations.get(key);
-  // A migration can give several instances one business id.
+  // A migration can give several instances one business id. Only the first gets a reservation.
   if (!isUnique(row) || p.state.creations.runningWith(row.value)[0] !== key) return undefined;
   return { ...reservationOf(row.value, wireKey(p.config.partition, key), RUNNING_MS_MAX), deadline: p.nowMs + RUNNING_MS_MAX };
 }

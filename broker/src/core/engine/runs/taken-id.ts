@@ -1,4 +1,12 @@
-/** What ENQUEUE does about the runs that have its id or its sequence. */
+/**
+ * Decides what happens when a job is enqueued with an id or a sequence name that earlier runs have: by `ifExists` and the debounce options,
+ * the call is answered with an earlier run, is refused, changes a pending run, or starts a run that waits or replaces.
+ *
+ * A run is the process instance of an enqueued job. A sequence is a group of runs that execute one after another. A reservation is the row
+ * that keeps a second run from taking an id. It is on the partition that the id is hashed to, the id's owner. After a change of partitions
+ * or clusters, the earlier runs can be on another partition than their reservation; the command is then refused as HELD_ELSEWHERE, and the
+ * gateway forwards it.
+ */
 
 import { namesOfRun } from '../../protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
@@ -21,7 +29,9 @@ import { delayOf, refuseQueue, runOptionsOf } from './start-job.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
-/** `answered`: no run starts. `blocked`: the new run waits for its turn. `replacing`: it does, and then the earlier runs end. */
+/**
+ * `answered`: no run starts. `free`: it starts. `blocked`: it waits for its turn. `replacing`: it waits, and the earlier runs are canceled.
+ */
 export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejection;
 
 export function admit(p: Processing, value: Creation): Admission {
@@ -39,7 +49,7 @@ function admitBeside(p: Processing, value: Creation, reservation: IdReservation 
   const running = isInSequence(value) ? creations.firstOfSequence(value) : lastRunning(p, value);
   const runKey = reservation?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
   if (runKey === undefined) return 'free';
-  // Its id is free, but its undo must not take back the work of the next run.
+  // A run that is undoing its steps has freed its id. The new run still waits for it, or the undo could revert the new run's work.
   if (reservation === undefined && running !== undefined && !isInSequence(value) && isUndoing(p, openRun(p, running)))
     return succeed(p, value);
   if (ifExists === 'KEEP')
@@ -56,7 +66,9 @@ function hasEnded(p: Processing, value: Creation, reservation: IdReservation | u
   return !isInSequence(value) && (hasStayed(p, runKey) || (value.enqueued.debounceMs > 0 && reservation?.isOver === true));
 }
 
-/** Where the reservation has left, a run that shares it counts before a debounced one that does not. */
+/**
+ * The latest open run of an id. If the reservation is on another partition, a run that shares it is preferred to a debounced one without.
+ */
 function lastRunning(p: Processing, value: Creation): number | undefined {
   const { creations } = p.state;
   const keys = creations.runningWith(value);
@@ -64,7 +76,7 @@ function lastRunning(p: Processing, value: Creation): number | undefined {
   return (keys.length > 1 && isAway(p, value) ? keys.findLast(shares) : undefined) ?? keys.at(-1);
 }
 
-/** Answers a repeat of the request that has taken the id, and returns true, if the command is one. */
+/** If the command repeats the request that has reserved the id, answers it as before and returns true. */
 function answerFromReservation(p: Processing, value: Creation, reservation: IdReservation | undefined): boolean {
   if (value.requestId === '') return false;
   const runKey =
@@ -76,8 +88,8 @@ function answerFromReservation(p: Processing, value: Creation, reservation: IdRe
 }
 
 /**
- * A reservation takes its request along to a new owner, but a repeat comes to the run first. The request of a sequence has a row of its
- * own.
+ * The open run that this request has started. It is needed when the reservation, which names the request, has moved to a new owner, because
+ * a repeat comes to the run's partition first. Requests for a sequence are remembered in rows of their own instead.
  */
 function openRunOfRequest(p: Processing, value: Creation): bigint | undefined {
   const { creations } = p.state;
@@ -99,7 +111,10 @@ function isSharedSequence(value: Creation, reservation: IdReservation | undefine
   return !isInSequence(value) && reservation !== undefined && reservation.latestKey !== reservation.runKey;
 }
 
-/** The latest run that has joined a reservation may have been canceled since. Only their partition knows which one is still open. */
+/**
+ * `ifExists: 'keep'` for a reservation that several runs share. The latest of them may have been canceled since, and only their partition
+ * knows which one is still open.
+ */
 function keepInSequence(p: Processing, value: Creation, { latestKey, isOver }: IdReservation, running: number | undefined): Admission {
   if (running !== undefined) return keep(p, value, wireKey(p.config.partition, running), running);
   return isOver || hasStayed(p, latestKey) ? keep(p, value, latestKey, running) : reservedElsewhere(value);
@@ -108,7 +123,7 @@ function keepInSequence(p: Processing, value: Creation, { latestKey, isOver }: I
 /** Whether a debounced run with the id may be on another partition, or on its way there. */
 function isOutOfReach(p: Processing, value: Creation, reservation: IdReservation | undefined): boolean {
   if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfSequence(p, value) !== undefined;
-  // A former owner first hands a kept id over, so that the new run finds it.
+  // A former owner of the id must first send its reservation to the present owner, so that the new run finds it there.
   return reservation !== undefined && (value.claim === 'IF_HELD' || !(reservation.isOver || hasStayed(p, reservation.latestKey)));
 }
 
@@ -131,7 +146,7 @@ function succeed(p: Processing, value: Creation): Admission {
   return waitsForTurn(last) ? replaceInput(p, last, value) : 'blocked';
 }
 
-/** Gives a run with the id that is still delayed the new input, options and time. */
+/** If the id's latest run is still delayed, gives it the input, the options and the time of the new call. Otherwise a new run starts. */
 function debounce(p: Processing, value: Creation): Admission {
   const latest = p.state.creations.runningWith(value).at(-1);
   const run = latest === undefined ? undefined : openRun(p, latest);
@@ -140,7 +155,7 @@ function debounce(p: Processing, value: Creation): Admission {
   return replaceInput(p, run, value);
 }
 
-/** Whether no handler has begun a run, nor the one that it continues. */
+/** Whether no handler has begun this run, nor an earlier run that it retries. */
 function isPending(p: Processing, { value, state }: JobRow, jobKey: number): boolean {
   if (!isUntried(value) || value.run.hasRestarted || p.state.journals.of(jobKey).size > 0) return false;
   return state === 'ACTIVATABLE' || state === 'PARKED' || isDelayed({ state, value });
@@ -151,7 +166,7 @@ function takeOver(p: Processing, run: OpenRun, row: JobRow, value: Creation): Ad
   const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
   if (crowded !== undefined) return crowded;
   const job = renewed(p, row.value, value);
-  // The queues read the options of a job when it enters them, so a waiting one leaves them for a moment.
+  // The queues read a job's options only when it enters them. So a waiting job is taken out for a moment, and enters again.
   p.emit('JOB', isBlocked(row) ? 'PARKED' : 'DELAYED', run.jobKey, job);
   if (!isBlocked(row) && job.recurringTime <= p.nowMs)
     announceJob(p, p.emit('JOB', 'RECURRED_AFTER_BACKOFF', run.jobKey, { ...job, recurringTime: -1 }).value);

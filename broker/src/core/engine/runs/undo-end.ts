@@ -1,4 +1,7 @@
-/** Hands the undo of a run to a worker, and ends the run when its steps are undone. `undo.ts` begins the undo. */
+/**
+ * The second half of an undo, in which a worker compensates the durable steps of a failed or canceled run (an enqueued job): offers the job
+ * to a worker, and ends the run when the steps are undone. `undo.ts` begins the undo.
+ */
 import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
 import { announceJob, NO_RETRIES } from '../jobs/jobs.ts';
 import { tokenAfterAttempt } from '../jobs/lease-tokens.ts';
@@ -9,10 +12,10 @@ import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
 import { failRun, terminateRun } from './run-end.ts';
 
-/** In the text of an incident. */
+/** Most step names that the message of an incident lists. */
 const LOST_NAMES_MAX = 10;
 
-/** No step of the interrupted attempt runs any more, so the next worker can undo them all. */
+/** Offers the undo to workers. Call it when no step of the interrupted attempt is running any more, so that all can be undone. */
 export function offerUndo(p: Processing, jobKey: number): void {
   const { state, value } = p.state.jobs.known(jobKey);
   if (state === 'ACTIVATED') p.emit('JOB', 'YIELDED', jobKey, { ...value, deadline: -1 });
@@ -20,7 +23,7 @@ export function offerUndo(p: Processing, jobKey: number): void {
   else announceJob(p, value);
 }
 
-/** All recorded steps are undone. Ends the run, unless a step may have had an effect that nobody has recorded. */
+/** Call it when all recorded steps are undone. Ends the run, or raises an incident if a step has started without a recorded outcome. */
 export function finishUndo(p: Processing, jobKey: number): void {
   const lost = p.state.journals.of(jobKey).marks('STARTED');
   const { value: job } = p.state.jobs.known(jobKey);
@@ -42,13 +45,13 @@ export function finishUndo(p: Processing, jobKey: number): void {
   raiseIncident(context, failure(NO_RETRIES[job.jobKind], errorMessage), jobKey);
 }
 
-/** Ends a run in the way that was put off. */
+/** Ends a run in the way that was postponed for the undo: as failed, with a BPMN error, or as canceled. */
 export function endUndoneRun(p: Processing, jobKey: number): void {
   const { processInstanceKey, failureType, failureMessage, failureCode, keptValue: value } = p.state.journals.of(jobKey).undoing as Entry;
   const job = p.state.jobs.known(jobKey);
   const root = p.state.elements.get(processInstanceKey);
   if (root === undefined) return;
-  // Otherwise its worker would be told of a cancellation.
+  // Takes the job from its worker first, which would otherwise be told of a cancellation.
   if (job.state === 'ACTIVATED') p.emit('JOB', 'PARKED', jobKey, { ...job.value, deadline: -1 });
   if (failureType === 'Failed') return failRun(p, root, jobKey, failureMessage);
   if (failureType !== '') settleCall(p, root, () => ({ isFailed: true, failureType, failureMessage, failureCode, value }));

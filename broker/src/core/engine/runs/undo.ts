@@ -1,6 +1,9 @@
 /**
- * Puts off the end of a run until a worker has undone its steps. The entry UNDOING has the failure with which it will end, and as
- * its correlation key the lease token of the attempt that was interrupted.
+ * Begins an undo: postpones the end of a failed or canceled run (an enqueued job) until a worker has compensated its durable steps, as in a
+ * saga.
+ *
+ * An UNDOING entry in the job's journal of steps holds the failure with which the run will end. Its `correlationKey` field holds the lease
+ * token of the attempt that was interrupted.
  */
 import type { Value } from '../../protocol/value-types.ts';
 import { resolveIncidents } from '../bpmn/lifecycle/incident.ts';
@@ -17,14 +20,14 @@ import { requireAll } from '../state/table-rows.ts';
 import { openRun } from './open-run.ts';
 import { keepId } from './reserved-ids.ts';
 
-/** Without a type, the run was canceled. */
+/** How the run will end after the undo. Without a `failureType`, it was canceled. */
 type Ending = Partial<Pick<Entry, 'failureMessage' | 'failureCode' | 'keptValue'>> & { readonly failureType?: 'Failed' | 'BpmnError' };
 
 export const UNDO_UNKNOWN =
   'Expected the worker to undo the steps of a run that was canceled or has failed, but it went on with the handler. ' +
   'Upgrade the workers and retry the run, or cancel it again to end it without an undo.';
 
-/** Returns true if the run goes on for its undo. A leased job stays with its worker, because a step may be running. */
+/** Begins the undo if one is needed, and then returns true. A leased job stays with its worker for now, because a step may be running. */
 export function beginUndo(p: Processing, key: number, ending: Ending = {}): boolean {
   const { job, jobKey = -1 } = openRun(p, key) ?? {};
   const journal = p.state.journals.of(jobKey);

@@ -1,4 +1,7 @@
-/** Tells gateways when a process instance has an outcome. Only the leader knows who waits, so nothing is written. */
+/**
+ * Long polls of gateways that wait for a process instance to end, get an incident or move away. Only the leader knows who waits, so nothing
+ * is written to the log.
+ */
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
@@ -8,9 +11,9 @@ import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { Processing, Processors } from '../processing/processing.ts';
 import type { Watch, Watches } from '../processing/step.ts';
 
-/** The instances of one partition that are watched. */
+/** Limit for the watched instances of one partition. */
 const WATCHED: SharedLimit = { sharedMax: 100_000, tenantShare: 1_000, totalMax: 150_000 };
-/** Expired entries that each new watch removes. */
+/** Each new watch checks so many of the oldest ones for expiry, so no timer is needed. */
 const EXPIRED_PER_WATCH_MAX = 4;
 
 export const instanceWatchCommands: Processors<'INSTANCE_WATCH'> = {
@@ -28,7 +31,7 @@ export const instanceWatchCommands: Processors<'INSTANCE_WATCH'> = {
   },
 };
 
-/** `expire` answers all who wait for an instance, and forgets them. */
+/** Registers a long poll for the instance `key`. `expire` must answer all who wait for an instance, and forget them. */
 export function addWatch(
   p: Processing,
   watches: Watches,
@@ -43,7 +46,7 @@ export function addWatch(
       'INVALID_STATE',
       `Expected callers to wait for at most ${WATCHED.sharedMax} results of partition ${p.config.partitionId}, but there would be more: ask later`,
     );
-  // The clock of the log may be ahead of that of a gateway, which then still waits.
+  // Expired watches are answered and not just dropped: the log's clock may be ahead of a gateway's, which then still waits.
   if (earlier.some(({ untilMs }) => untilMs <= p.nowMs)) expire(key);
   const staying = watches.get(key) ?? [];
   watches.delete(key);
@@ -51,7 +54,7 @@ export function addWatch(
   return undefined;
 }
 
-/** Reads only what is in memory: most other keys are of runs that have ended long ago. */
+/** The outcome of a run, if known. It loads nothing from the store, because most keys that are not in memory have ended long ago. */
 function outcomeOf(p: Processing, key: number, { scopes }: Value<'INSTANCE_WATCH'>): Partial<Value<'INSTANCE_WATCH'>> {
   const { plainRuns, elements, incidents, definitions } = p.state;
   const completed = p.recentResults.get(key, p.nowMs);
@@ -63,7 +66,7 @@ function outcomeOf(p: Processing, key: number, { scopes }: Value<'INSTANCE_WATCH
   return definition !== undefined && isJobDefinition(definition.value) && !incidents.isAnyIn(key) ? { outcome: 'RUNNING' } : {};
 }
 
-/** Must be called at the end of a step. */
+/** Answers the watches of the instances that an engine step has ended, stopped or moved. Must be called at the end of the step. */
 export function noticeOutcomes(p: Processing): void {
   if (p.watches.size === 0) return;
   for (const record of p.records) {

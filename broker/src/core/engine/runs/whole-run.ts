@@ -1,6 +1,9 @@
 /**
- * Tells of a plain run what the history would, so that a read neither waits for that nor hurries it. `test/features/runs/whole-run.test.ts`
- * compares both.
+ * Answers a read of a run completely from the leader's memory, with the start time, progress and result that otherwise come from the
+ * history database. So the read need not wait for the history.
+ *
+ * That works only for a plain run, an enqueued job that is stored as a single job row, and only if it has emitted no output.
+ * `test/features/runs/whole-run.test.ts` compares both sources.
  */
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
@@ -26,7 +29,7 @@ export function reportsOfOpen(p: Processing, { instance, jobKey, job }: OpenRun)
   return head !== undefined && head.last > 0 ? runReports.initial : reportsWith(head?.progress, startedAt, -1, '');
 }
 
-/** Must be called while the state has the run. */
+/** What the leader caches of a completed run, while clients are reading runs. Must be called before the run leaves the state. */
 export function completedRunOf(p: Processing, jobKey: number, job: Value<'JOB'>, input: string): CompletedRun | undefined {
   if (!p.recentResults.hasReaders(p.nowMs)) return undefined;
   const { processInstanceKey, type, attempt, tags, enqueuedAt, run } = job;

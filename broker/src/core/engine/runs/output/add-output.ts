@@ -1,4 +1,4 @@
-/** Adds output to the instance of a job. */
+/** Appends the items that a handler has emitted to the output stream of its process instance, with the times for which they are kept. */
 import { wireKey } from '../../../protocol/key.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import { RUN_KEEP_MS_MIN } from '../../../protocol/values/job-options.ts';

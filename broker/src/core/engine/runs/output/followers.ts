@@ -1,4 +1,7 @@
-/** Answers those who read an instance, and tells those who wait when there is more. Only the leader knows them, so nothing is written. */
+/**
+ * Serves the output that the handlers of a process instance emit, page by page, together with its state and progress. A reader that is up
+ * to date, a follower, waits in a long poll until there is news. Only the leader knows the followers, so nothing is written to the log.
+ */
 import type { AnyRecord, RecordOf, Rejection } from '../../../protocol/record.ts';
 import { type OutputPage, outputHead, outputPage, stampOf } from '../../../protocol/values/run-output.ts';
 import type { Processing } from '../../processing/processing.ts';
@@ -6,12 +9,12 @@ import type { Watch } from '../../processing/step.ts';
 import { openRun, stateOfRun } from '../open-run.ts';
 import { addWatch } from '../watches.ts';
 
-/** A page ends with the chunk that reaches this. It is what a reader that does not read keeps in a gateway. */
+/** A page ends with the chunk that reaches this size. It bounds what a stalled reader makes a gateway buffer. */
 const PAGE_BYTES = 32 * 1024;
 
 type Answer = RecordOf<'RUN_OUTPUT'>;
 
-/** `after`: see the record. */
+/** The page of the outputs behind the number `after`. With a negative `after`, it has only the latest ones. */
 export function answerOf(p: Processing, key: number, after: number): Answer {
   const row = p.state.outputs.get(key);
   const { origin, last, latest, progress, tenantId, bpmnProcessId, parts } = row?.head ?? outputHead.initial;
@@ -20,7 +23,7 @@ export function answerOf(p: Processing, key: number, after: number): Answer {
   return p.compose('RUN_OUTPUT', 'ANSWERED', key, { origin, page: outputPage.complete({ ...standing, ...items, last, progress }) });
 }
 
-/** A process instance is running until it ends. So is a run while it is being terminated. */
+/** The state that a page shows. An instance that is no enqueued job is RUNNING until it ends, and so is a run that is just ending. */
 function standingOf(p: Processing, key: number): Partial<OutputPage> {
   const run = openRun(p, key);
   const instance = run?.instance ?? p.state.elements.get(key);
@@ -40,7 +43,7 @@ export function follow(p: Processing, { key, requestId, value: { after, seen } }
   return addWatch(p, p.followers, key, { requestId, tenantId: page.tenantId, after, seen }, expire);
 }
 
-/** Must be called at the end of a step. */
+/** Answers the followers of all instances that the records of an engine step concern. Must be called at the end of the step. */
 export function notifyFollowers(p: Processing): void {
   if (p.followers.size === 0) return;
   for (const key of new Set(p.records.flatMap((record) => instancesOf(p, record)))) notify(p, key, false);
@@ -59,7 +62,7 @@ function hasNews(page: OutputPage, { after, seen }: Pick<Watch, 'after' | 'seen'
   return page.isGone || page.last !== after || stampOf(page) !== seen;
 }
 
-/** All who wait for an instance have seen the same, because any other reader is answered at once. */
+/** All followers of an instance have seen the same, because a reader that is behind is answered at once. So one answer serves all. */
 function notify(p: Processing, key: number, isExpired: boolean): void {
   const [first, ...others] = p.followers.get(key) ?? [];
   if (first === undefined) return;

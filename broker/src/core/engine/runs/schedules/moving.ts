@@ -1,4 +1,7 @@
-/** Brings a schedule to the partition that it belongs to. It travels in the move of its run, or in a move without an instance. */
+/**
+ * Moves a schedule to the partition and cluster that its id is hashed to, after partitions or clusters have changed. It uses the protocol
+ * that moves process instances: the schedule travels with its open run, or alone if it has none.
+ */
 import { wireKey } from '../../../protocol/key.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { InstanceRows } from '../../../protocol/values/instance-rows.ts';
@@ -12,7 +15,10 @@ import { ScheduleDraft, WAITING_MAX } from './schedule-draft.ts';
 import { hasStarted, withSpan } from './started-times.ts';
 
 const MOVE_BACKOFF: Backoff = { firstMs: 2_000, maxMs: 300_000 };
-/** After so many moves that its run has prevented, a schedule leaves without it. Gateways ask its former partition for an hour only. */
+/**
+ * After its run has blocked so many moves, a schedule leaves without the run. It cannot stay: gateways ask its former partition only for an
+ * hour.
+ */
 const BLOCKED_MOVES_MAX = 8;
 const RUN_OBSTACLES: ReadonlySet<Move['obstacle']> = new Set(['BANNED', 'SIGNAL', 'TOO_LARGE', 'NO_DEFINITION', 'SUSPENDED']);
 
@@ -31,7 +37,7 @@ export function needsRun({ progress }: ScheduleValue): boolean {
   return progress.runKey >= 0 && progress.blockedMoves < BLOCKED_MOVES_MAX;
 }
 
-/** Must be called after a move was refused. `wasSealed`: by its target. */
+/** Must be called after a move was refused; counts the moves that the run has blocked. `wasSealed`: the rows had been sent already. */
 export function scheduleStays(p: Processing, { processInstanceKey: rootKey, obstacle }: Move, wasSealed: boolean): void {
   const ofRun = p.state.schedules.ofRun(rootKey);
   const draft = ScheduleDraft.of(p, ofRun ?? rootKey);
@@ -43,7 +49,10 @@ export function scheduleStays(p: Processing, { processInstanceKey: rootKey, obst
   if (ofRun === undefined) p.follow('SCHEDULE', 'TRIGGER', draft.key, {});
 }
 
-/** Returns the schedules of renumbered rows as they arrive. One of the same name is removed here, and merged into them. */
+/**
+ * At the target: returns the arriving schedules as they are to be stored. A local schedule of the same name, as after a restore, is removed
+ * and merged into the arriving one.
+ */
 export function adoptSchedules(p: Processing, { schedules, elements }: InstanceRows): InstanceRows['schedules'] {
   return schedules.map(({ key, value }) => {
     const arriving = new ScheduleDraft(p, key, value);
@@ -58,7 +67,7 @@ export function adoptSchedules(p: Processing, { schedules, elements }: InstanceR
   });
 }
 
-/** The one that was changed last decides. No time that either has started starts again. */
+/** Merges two copies of a schedule. The one that was changed last wins, and no occurrence that either has started starts again. */
 function merged(arriving: ScheduleDraft, copy: ScheduleDraft): ScheduleDraft {
   const [older, newer] = arriving.progress.changedAtMs > copy.progress.changedAtMs ? [copy, arriving] : [arriving, copy];
   const { progress } = newer;

@@ -1,4 +1,7 @@
-/** Says where a schedule belongs, and finds the commands that are due for the schedules of a partition. It only reads the state. */
+/**
+ * Says where a schedule belongs, and finds the commands that are due for the schedules of a partition. It only reads the state. A schedule
+ * belongs to the cluster and partition that its id is hashed to, and is misplaced anywhere else.
+ */
 import { entryOf, type FleetList } from '../../../protocol/fleet-list.ts';
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
 import type { AnyCommand } from '../../../protocol/record.ts';
@@ -15,7 +18,10 @@ type Named = Pick<ScheduleValue, 'scheduleId'>;
 /** With so many open moves, no further schedule leaves. So a target that does not answer freezes few of them. */
 const OPEN_MOVES_MAX = 100;
 
-/** Whether no time starts: after a restore, and while the fleet does not count on this cluster, others may have its schedules. */
+/**
+ * Whether no schedule may start a run. That holds after a restore and while this cluster is no working member of its fleet, because other
+ * clusters may have the same schedules then.
+ */
 export function areSchedulesHeld({ state: { fleet, timeline }, config }: Place): boolean {
   if (timeline.isPaused) return true;
   if (fleet.list === undefined) return false;
@@ -47,10 +53,12 @@ export function mayHaveCopy(place: Place, value: Named): boolean {
   );
 }
 
-/** An index of due dates. It looks at all schedules only after a change of the routing or of the owners in the fleet. */
+/**
+ * An index of the due commands. It scans all schedules only after the number of partitions or the fleet's era (its set of owners) changes.
+ */
 export class DueSchedules {
   readonly #place: Place;
-  /** The misplaced schedules by key, under the owners in {@link #seen}. */
+  /** When each misplaced schedule is due to move, by its key. Valid for the era and the partition count in {@link #seen}. */
   #moves = new DueDates();
   #seen: { readonly era: FleetList['era'] | undefined; readonly partitionCount: number | undefined } | undefined;
 
@@ -69,7 +77,7 @@ export class DueSchedules {
     return Number.isFinite(first) ? first : undefined;
   }
 
-  /** At most `max` of each kind. `holdsStarts`: schedules only move. */
+  /** At most `max` due commands of each kind. With `holdsStarts`, schedules move but start no runs. */
   commands(nowMs: number, max: number, holdsStarts: boolean): AnyCommand[] {
     if (this.#isIdle) return [];
     const moves = this.#currentMoves().due(nowMs, Math.min(max, this.#freeMoves));

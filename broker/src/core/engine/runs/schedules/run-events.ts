@@ -1,4 +1,7 @@
-/** Tells schedules what has become of their runs. What waits for a run starts in a step of its own. */
+/**
+ * Updates schedules from the events of the runs that they have started: ends, incidents and failed attempts. An occurrence that waits for
+ * such a run starts later, in an engine step of its own.
+ */
 
 import { saysGivenBack } from '../../../protocol/legacy-texts.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
@@ -30,7 +33,7 @@ function noteEnd(p: Processing, { key, intent }: AnyRecord): void {
   draft?.save();
 }
 
-/** The termination that follows no longer finds the schedule. */
+/** The schedule forgets the run here, so the termination that follows does not count as a cancellation. */
 function noteFailedEnd(p: Processing, { key, value }: RecordOf<'RUN'>): void {
   const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(key));
   if (draft === undefined) return noteFailure(p, key, value);
@@ -47,7 +50,7 @@ function noteIncident(p: Processing, { intent, value }: RecordOf<'INCIDENT'>): v
   if (draft === undefined && intent === 'CREATED') noteFailure(p, runKey, p.state.creations.get(runKey)?.value);
 }
 
-/** A schedule follows only its last run. An earlier one finds it by its business id. */
+/** Notes the failure of a run that is not its schedule's last one. A schedule tracks only the last, so it is found by the business id. */
 function noteFailure(p: Processing, runKey: number, run: BusinessId | undefined): void {
   const { schedules } = p.state;
   if (run?.businessId.startsWith(ROUTING_KEY_PREFIX) !== true) return;
@@ -68,7 +71,10 @@ function noteStep(p: Processing, { intent, value }: RecordOf<'JOURNAL_ENTRY'>): 
     countFailures(p, value.processInstanceKey, value.isFailed && value.value === RETRIED);
 }
 
-/** Counts the failures of a run and its descendants until none is retried. The error stays with the job, where an erasure finds it. */
+/**
+ * Counts the failed attempts of a run and its descendants, and resets the count when none is being retried. The error text is not copied to
+ * the schedule, because an erasure of personal data would not find it there.
+ */
 function countFailures(p: Processing, instanceKey: number, isFailure: boolean): void {
   const { schedules, sizes } = p.state;
   const runKey = sizes.rootOf(instanceKey);

@@ -1,4 +1,4 @@
-/** Says what keeps the run of a schedule from its end. The jobs of the instances that it has called count like its own. */
+/** Says why the run of a schedule has not ended: it is being retried, or it lacks a worker. The jobs of called instances count, too. */
 import { stepBackoffOf } from '../../journal/step-backoff.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { elementsOfTree } from '../../state/instance-tree.ts';
@@ -15,7 +15,7 @@ export function isRetrying(p: Processing, runKey: number): boolean {
   );
 }
 
-/** Whether a job waits for a worker, and no worker has another one. */
+/** Whether one of the run's jobs waits for a worker while none of them is running. */
 export function waitsForWorker(p: Processing, runKey: number): boolean {
   const states = new Set(jobsOf(p, runKey).map(([, job]) => runStateOf(job)));
   return states.has('WAITING') && !states.has('RUNNING');

@@ -1,4 +1,9 @@
-/** Decides which times of a schedule start, wait or are skipped. */
+/**
+ * Decides which times of a schedule start a run, wait or are skipped. A "time" is one occurrence of the schedule.
+ *
+ * The setting `overlap` governs a time that comes while the last run is open, and `missed` a time that is overdue, as after an outage. The
+ * backlog consists of past times that a backfill or an outage has added. A regular time that has to wait behind the backlog is deferred.
+ */
 
 import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../../model/time/recurrence.ts';
 import { wireKey } from '../../../protocol/key.ts';
@@ -13,17 +18,17 @@ import { isRetrying, waitsForWorker } from './run-obstacle.ts';
 import { startRun } from './start-run.ts';
 import { hasStarted, withSpan } from './started-times.ts';
 
-/** Most times that wait after a backfill, and most that the clock adds to those. */
+/** WAITING_MAX limits the waiting times after a backfill. QUEUED_MAX limits the regular times that may wait on top of the backlog. */
 export const WAITING_MAX = 1_000;
 export const QUEUED_MAX = 100;
 /** Most missed times that `missed: ALL` starts. */
 export const CAUGHT_UP_MAX = 100;
 /** A time that has been due for longer is missed. Milliseconds. */
 const LATE_MS = 60_000;
-/** How long missed times wait for a copy of their schedule, which may have started them. Milliseconds. */
+/** How long missed times wait for a copy of the schedule to arrive from another cluster, which may have started them. Milliseconds. */
 const COPY_WAIT_MS = 30_000;
 const STARTS_PER_STEP_MAX = 10;
-/** Most lost times that are counted as skipped. */
+/** Of the times that passed in the period which a restore has lost, at most so many are counted as skipped. */
 const COUNTED_MAX = 100;
 /** Longest error of a run, in UTF-16 units. */
 export const ERROR_LENGTH_MAX = 500;
@@ -43,7 +48,7 @@ export class ScheduleDraft {
     this.progress = scheduleProgress.copy(value.progress);
     const next = recurrenceOf(value.settings);
     this.next = isProblem(next) ? () => Number.POSITIVE_INFINITY : next;
-    // The table of zones differs between versions of Node.
+    // Valid settings can turn invalid, because the known time zones differ between versions of Node.
     if (isProblem(next)) this.notStarted(p.nowMs, next.problem);
     if (this.progress.lostUntilMs > 0) this.#leaveOutLostTimes();
   }
@@ -71,13 +76,13 @@ export class ScheduleDraft {
     return hasStarted(this.progress.started, timeMs) || this.progress.waiting.includes(timeMs);
   }
 
-  /** The clock goes on with the first time after `afterMs`. */
+  /** Makes the first time after `afterMs` the next regular one. */
   continueAfter(afterMs: number): void {
     const nextMs = this.next(afterMs);
     this.progress.nextMs = Number.isFinite(nextMs) ? nextMs : -1;
   }
 
-  /** After a change of its times. If only the start or the end has moved, the times that it has missed between them stay due. */
+  /** Recomputes the next time after the settings have changed. If only the start or end date has moved, missed times in range stay due. */
   followOtherTimes(old: ScheduleSettings | undefined): void {
     const { progress } = this;
     const { nowMs } = this.#p;
@@ -101,7 +106,7 @@ export class ScheduleDraft {
     this.startWaiting();
   }
 
-  /** Must follow {@link advance}. Takes a time that has passed, and that jitter still holds back, as due. */
+  /** Treats a time that has passed, and that only its jitter still delays, as due now. Must follow {@link advance}. */
   endJitter(): void {
     const { progress } = this;
     const { isPaused, nextMs } = progress;
@@ -137,7 +142,7 @@ export class ScheduleDraft {
     return true;
   }
 
-  /** Adds past times. The clock's own times are not skipped for their sake. */
+  /** Adds past times to the backlog. They enlarge the queue's limit, so no regular time is skipped because of them. */
   addBacklog(times: readonly number[]): void {
     const { progress } = this;
     progress.waiting = [...progress.waiting, ...times];
@@ -148,7 +153,7 @@ export class ScheduleDraft {
     Object.assign(this.progress, { isPaused: true, changedAtMs: this.#p.nowMs, waiting: [], deferred: [] });
   }
 
-  /** One of its runs has failed for good. */
+  /** Applies `pausesOnFailure` after one of the schedule's runs has failed for good. */
   runFailed(runKey: number): void {
     const { progress } = this;
     if (!this.value.settings.pausesOnFailure) return;
@@ -185,7 +190,7 @@ export class ScheduleDraft {
     this.progress.lastRun = { ...this.progress.lastRun, state, failedAttempts: 0 };
   }
 
-  /** The time does not count as started, so a backfill can start it. */
+  /** Records why a time could not start. It does not count as started, so a backfill can start it. */
   notStarted(timeMs: number, error: string): void {
     this.progress.runKey = -1;
     this.progress.lastRun = { timeMs, instanceKey: -1n, state: 'NOT_STARTED', error: error.slice(0, ERROR_LENGTH_MAX), failedAttempts: 0 };
@@ -215,7 +220,7 @@ export class ScheduleDraft {
     return this.progress.waiting.length >= QUEUED_MAX + this.progress.backlog;
   }
 
-  /** Like {@link offer}, for a time of the clock. It waits if only the backlog is in its way. */
+  /** Like {@link offer}, for a regular time. Such a time waits instead of being skipped if only the backlog is in its way. */
   #offerTime(timeMs: number): boolean {
     const { progress } = this;
     if (this.offer(timeMs)) return true;
@@ -227,7 +232,7 @@ export class ScheduleDraft {
     return true;
   }
 
-  /** Why the last run does not get on. One that is only slow stands for the times that it overlaps. */
+  /** Why the last run makes no progress. Undefined if it is merely slow; the times that it overlaps are then skipped. */
   get #holdUp(): 'retry' | 'worker' | undefined {
     const { runKey, lastRun } = this.progress;
     if (!this.#isRunActive) return undefined;
@@ -236,7 +241,9 @@ export class ScheduleDraft {
     return openRun(this.#p, runKey) !== undefined && waitsForWorker(this.#p, runKey) ? 'worker' : undefined;
   }
 
-  /** The lack of a worker is an outage, so `missed` decides. Returns false if a time is skipped. */
+  /**
+   * Queues a time behind a stuck run. A lack of workers counts as an outage, so `missed` decides then. Returns false if a time is skipped.
+   */
   #queueBehind(holdUp: 'retry' | 'worker', timeMs: number): boolean {
     const { progress } = this;
     const rule = holdUp === 'retry' ? 'ALL' : this.value.settings.missed;
@@ -262,7 +269,7 @@ export class ScheduleDraft {
     progress.skipped += overlapped.size;
   }
 
-  /** It is before the next time, and the same on every partition. */
+  /** When a time is due with its jitter. That is before the following time, and the same on every partition. */
   #withJitter(timeMs: number): number {
     const { jitterMs } = this.value.settings;
     if (jitterMs === 0) return timeMs;
@@ -270,7 +277,9 @@ export class ScheduleDraft {
     return timeMs + Math.floor(share * Math.min(jitterMs, this.next(timeMs) - timeMs));
   }
 
-  /** The times do not count as started, so a backfill starts them. */
+  /**
+   * After a restore: skips the times that may have started in the lost period. They do not count as started, so a backfill can start them.
+   */
   #leaveOutLostTimes(): void {
     const { progress } = this;
     const { nextMs, lostUntilMs, waiting, isPaused } = progress;
@@ -292,7 +301,7 @@ export class ScheduleDraft {
     const { nowMs } = this.#p;
     const { missed } = this.value.settings;
     if (progress.nextMs < 0 || this.#withJitter(progress.nextMs) > nowMs) return;
-    // Jitter may still hold the last one back.
+    // One more than needed, because jitter may still delay the last one.
     const passed = lastTimes(this.next, progress.nextMs, nowMs, (missed === 'ALL' ? CAUGHT_UP_MAX : 1) + 1);
     const due = passed.filter((timeMs) => this.#withJitter(timeMs) <= nowMs).slice(-CAUGHT_UP_MAX);
     const latest = due.at(-1);
@@ -317,12 +326,12 @@ export class ScheduleDraft {
     progress.runKey = key;
     progress.skipped = 0;
     progress.lastRun = { timeMs, instanceKey: wireKey(this.#p.config.partition, key), state: 'RUNNING', error: '', failedAttempts: 0 };
-    // A run on request is usually at no time of the schedule.
+    // A run that a client has requested is usually not at one of the schedule's times, and is then not remembered.
     if (this.next(timeMs - 1) === timeMs) progress.started = withSpan(progress.started, { fromMs: timeMs, toMs: timeMs }, this.next);
   }
 }
 
-/** Must be called when the engine has failed at a TRIGGER, which would otherwise be due for ever. */
+/** Skips the due time after an engine error in SCHEDULE TRIGGER. Otherwise that command would be due, and fail, for ever. */
 export function skipFailedTime(p: Processing, key: number, error: string): void {
   const draft = ScheduleDraft.of(p, key);
   if (draft === undefined) return;

@@ -23,7 +23,10 @@ export function definitionOf(p: Processing, { tenantId, settings: { jobType, pro
   return rejection('INVALID_STATE', `Expected the process '${processId}' to have a none start event, but only other events start it`);
 }
 
-/** The same, unless it is suspended. Where runs may wait for their job type or queue, `overlap` says how many do. */
+/**
+ * Like {@link definitionOf}, but refuses a suspended target. With `waitsWhenSuspended`, a run of a suspended job type or queue starts
+ * anyway and waits, and the schedule's `overlap` limits how many do.
+ */
 export function startableOf(p: Processing, target: Target): ProcessRow | Rejection {
   const { tenantId, settings } = target;
   const { suspensions } = p.state;
@@ -37,7 +40,7 @@ export function startableOf(p: Processing, target: Target): ProcessRow | Rejecti
     return rejection('INVALID_STATE', `Expected to start '${settings.jobType}', but its queue '${queue}' is suspended: resume it`);
   const full = settings.jobOptions.edition === 0 ? undefined : refuseWhileFull(p, { tenantId, bpmnProcessId: settings.processId });
   const row = full ?? definitionOf(p, target);
-  // Users do not deploy the process of a job type, which a forced home may have deleted.
+  // Users cannot deploy the generated process of a job type, which a failover in a fleet may have deleted. So they need another remedy.
   const isGenerated = isProblem(row) && settings.jobType !== '' && row.reason === DEFINITION_NOT_FOUND;
   return isGenerated ? { ...row, problem: `${row.problem}: set the schedule again, or enqueue a job of its type` } : row;
 }

@@ -1,18 +1,18 @@
-/** Remembers which times of a schedule have started, in a bounded number of spans. */
+/** Remembers which occurrences ("times") of a schedule have started a run, as a bounded list of time spans, so that none starts twice. */
 import type { Recurrence } from '../../../model/time/recurrence.ts';
 import type { ScheduleProgress } from '../../../protocol/values/schedule.ts';
 
 type Spans = ScheduleProgress['started'];
 type Span = Spans[number];
 
-/** With more spans, the times in the shortest gap count as started. So none starts twice. */
+/** Above this, the two spans with the shortest gap are joined. The times in the gap then count as started, which errs on the safe side. */
 export const SPANS_MAX = 50;
 
 export function hasStarted(spans: Spans, timeMs: number): boolean {
   return spans.some(({ fromMs, toMs }) => fromMs <= timeMs && timeMs <= toMs);
 }
 
-/** Adds a span, and joins it with its neighbors unless a time lies between them. */
+/** Adds a span, and joins it with its neighbors unless an occurrence that has not started lies between them. */
 export function withSpan(spans: Spans, added: Span, next: Recurrence): Spans {
   const before = spans.filter(({ toMs }) => toMs < added.fromMs);
   const after = spans.filter(({ fromMs }) => fromMs > added.toMs);

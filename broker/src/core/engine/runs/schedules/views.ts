@@ -61,7 +61,7 @@ function firstMatches(state: State, asked: Asked, count: number): readonly Sched
   return found;
 }
 
-/** How the names of the wanted tenants begin, in their order. */
+/** The name prefixes of the wanted tenants, sorted. The name of a schedule begins with its tenant id. */
 function prefixesOf({ tenantId, scopes }: Asked): readonly string[] {
   if (tenantId !== '') return [scheduleName(tenantId, '')];
   if (scopes.length === 0 || scopes.some(({ isAnyTenant }) => isAnyTenant)) return [''];
