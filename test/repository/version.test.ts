@@ -20,7 +20,7 @@ it('a new version reaches the manifest and the user agent of each language', () 
     'clients/go/millrace/version.go',
     'clients/go/s3store/go.mod',
     'clients/java/pom.xml',
-    'clients/java/client/src/main/java/dev/millrace/Connection.java',
+    'clients/java/client/src/internal/connection/dev/millrace/Connection.java',
     'clients/rust/Cargo.toml',
     'clients/rust/Cargo.lock',
     'clients/rust/src/client/mod.rs',

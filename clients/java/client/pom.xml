@@ -75,4 +75,33 @@
       </exclusions>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!-- The internals are source roots of the package dev.millrace: packages of their own would make their classes public. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>src/internal/codec</source>
+                <source>src/internal/connection</source>
+                <source>src/internal/json</source>
+                <source>src/internal/reporting</source>
+                <source>src/internal/runs</source>
+                <source>src/internal/sources</source>
+                <source>src/internal/steps</source>
+                <source>src/internal/worker</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
