@@ -1,7 +1,9 @@
 /**
- * The records of a batch to bytes and back. Most records repeat others: the events of a command have the
- * same source and time and name the same process, and its variables come again and again. So a record
- * names an earlier one, its base, and has only what differs; and a text can be a part of an earlier text.
+ * Encodes and decodes a batch: the records that are written to the log together. Most records repeat others: the events of a command have
+ * the same source position and time, name the same process, and repeat the command's variables. Two back references save those bytes:
+ *
+ * - A record can name an earlier one, its *base*, and store only what differs from it.
+ * - A long string can be stored as a range of a *source* string (the command's variables), which is written once.
  *
  * Nothing refers to another batch, so a log can begin with any batch.
  */
@@ -27,11 +29,11 @@ const LENGTH_BYTES = 4;
 /** A shorter text takes fewer bytes than a reference to an earlier one. In UTF-16 units. */
 const REPEATED_UNITS_MIN = 12;
 
-/** How a long text is written: as it is; */
+/** The tag before a long string. WHOLE: the string itself follows. */
 const WHOLE = 0;
-/** as a part of an earlier text of the batch; */
+/** The string is a range of a source that was written earlier in the batch. */
 const REPEATED = 1;
-/** as a part of a text that stands here, of which later ones are parts, too. */
+/** The string is a range of a source that is written here. Later strings can refer to that source, too. */
 const FIRST = 2;
 
 /** Writes the records of one batch, each behind its length. */
@@ -39,17 +41,18 @@ export class BatchWriter {
   readonly out: ByteWriter = new ByteWriter(this);
   /** The newest record without a base of each value type, by its number. */
   #bases: (BaseRecord | undefined)[] = [];
-  /** The text of which the texts of the next records may be parts. */
+  /** The current source: the string in which the long strings of the next records are searched. */
   #source = '';
-  /** Where it was written; -1 while it was not. */
+  /** The byte offset at which the source was written; -1 until it is written. */
   #sourceStart = -1;
-  /** Parts come in their order, so each search begins behind the last one. In UTF-16 units. */
+  /** Records repeat the source from left to right, so each search begins after the last match. In UTF-16 units. */
   #searched = 0;
 
   /** `source`: a text that the record and those behind it repeat in part: the variables of their command. */
   add(record: AnyRecord, source: string): void {
     if (source !== this.#source) this.#setSource(source);
-    // An equal text of another command would be compared character by character for each of its records.
+    // Assigned even if the strings are equal: an equal string of another command is another object, and each record would compare it
+    // character by character.
     this.#source = source;
     const { out } = this;
     const kind = kindOf(record);
@@ -211,8 +214,8 @@ export class BatchReader extends ByteReader {
 }
 
 /**
- * A reader for those who keep no record: the next one that is decoded may overwrite it and its value. The members of a value, such as
- * its lists, are never overwritten.
+ * A reader that allocates less, for callers that keep no record: decoding the next record may overwrite this one and its value. The objects
+ * inside a value, such as its lists, are never overwritten.
  */
 export class ReusingBatchReader extends BatchReader {
   /** Two for each value type, because a base must outlive the records that refer to it. */

@@ -18,8 +18,8 @@ const INT_UNIT = 0x8000_0000;
 const SHORT_TEXT_UNITS = 64;
 
 /**
- * Short texts that were read before, each at a place that follows from its bytes. Most texts of records
- * are names that repeat. To compare one costs less than to make it anew. A power of two.
+ * Slots in the cache of short strings that were read before; a hash of a string's bytes gives its slot. Most strings in records are names
+ * that repeat, and comparing one costs less than decoding it again. Must be a power of two.
  */
 const KNOWN_TEXTS = 2048;
 const knownTexts: string[] = Array<string>(KNOWN_TEXTS).fill('');
@@ -40,7 +40,10 @@ export class ByteWriter {
   #length = 0;
   readonly #longTexts: LongTexts | undefined;
 
-  /** There is no subclass, because V8 would compile each codec once more for it. */
+  /**
+   * `longTexts` takes over {@link ByteWriter.longText}, so that a batch can deduplicate long strings. It is a delegate and not a subclass,
+   * because V8 would compile each codec a second time for a subclass.
+   */
   constructor(longTexts?: LongTexts) {
     this.#longTexts = longTexts;
   }
@@ -336,7 +339,7 @@ export class ByteReader {
   #shortText(start: number, length: number): string {
     const bytes = this.#bytes;
     const end = start + length;
-    // Some bytes are enough to find the place: the text there is compared as a whole.
+    // A hash of four bytes is enough to choose the slot, because the string in that slot is then compared in full.
     const some = (bytes[start] ?? 0) + (bytes[start + (length >> 1)] ?? 0) * 5 + (bytes[end - 2] ?? 0) * 11 + (bytes[end - 1] ?? 0) * 67;
     const place = (some + length * 131) & (KNOWN_TEXTS - 1);
     const known = knownTexts[place] as string;

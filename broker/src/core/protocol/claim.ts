@@ -1,5 +1,8 @@
 /**
- * What a proxy tells a cluster about the routing key of a command, and the rejections that send the proxy on. See `routing-key-owner.ts`.
+ * Claims, and the rejections that answer them. A fleet is several clusters behind a proxy. The routing key of a command (such as a business
+ * id or a correlation key) has one owner among the clusters, but a former owner may still hold data for that key. So the proxy asks the
+ * former owners first, and adds a *claim* to each command that says what it has found out so far (`values/claim-fields.ts`). A cluster that
+ * cannot act on the claim answers with a *verdict*: a rejection that tells the proxy to go on elsewhere or to try again.
  */
 
 import type { Reason } from './reasons.ts';
@@ -9,7 +12,7 @@ import { CLAIMS } from './values/claim-fields.ts';
 export { CLAIMS };
 
 export interface Claim {
-  /** The era of the list by which the proxy has chosen the cluster. */
+  /** The era of the list of clusters by which the proxy has chosen the cluster. The era rises whenever routing keys change their owners. */
   readonly era: number;
   readonly claim: (typeof CLAIMS)[number];
 }
@@ -19,7 +22,9 @@ export function withClaim(command: AnyCommand, { era, claim }: Claim): AnyComman
   return { ...command, value: { ...command.value, era, claim } } as AnyCommand;
 }
 
-/** The reason and the text of each verdict. */
+/**
+ * The typed reason and the message of each verdict. A start lock keeps a message from starting a second instance for its correlation key.
+ */
 const VERDICTS = {
   notHeld: ['NOT_HELD', 'Expected an id that this cluster holds, but it does not'],
   locked: ['START_LOCKED', 'Expected an id that this cluster holds, but it only has a start lock for the correlation key'],
@@ -35,7 +40,7 @@ const VERDICTS = {
 /** Why a command with a claim has changed nothing. */
 export type Verdict = keyof typeof VERDICTS;
 
-/** `epoch`: the era of the partition, if that of the claim is another one. */
+/** Makes the rejection for a verdict. `epoch`: the partition's own era, if the claim has named another one. */
 export function verdict(which: Verdict, epoch?: number): Rejection {
   const [name, text] = VERDICTS[which];
   return rejection('INVALID_STATE', text, epoch === undefined ? { name } : { name, epoch });

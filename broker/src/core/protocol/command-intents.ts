@@ -1,6 +1,6 @@
 /**
- * Which intents ask and which state. Total: an intent that is not listed here is an event and needs
- * an applier.
+ * Says which intents of each record type are commands. The table is complete: an intent that is not listed here is an event, and needs an
+ * applier (the function that applies it to the state).
  */
 import type { Intent, ValueTypeName } from './value-types.ts';
 
@@ -118,18 +118,23 @@ export const commandIntents = {
   SCHEDULE_LIST: ['LIST'],
 } as const satisfies { readonly [T in ValueTypeName]: readonly Intent<T>[] };
 
-/** What may be asked of a value type. */
+/** The intents of a value type that are commands. */
 export type CommandIntent<T extends ValueTypeName> = (typeof commandIntents)[T][number];
-/** What can be stated of a value type. */
+/** The intents of a value type that are events. */
 export type EventIntent<T extends ValueTypeName> = Exclude<Intent<T>, CommandIntent<T>>;
 
-/** Whether a command changes nothing, so that the leader answers it without the log. Older leaders write it all the same. */
+/**
+ * Whether a command changes nothing, so that the leader answers it without the log. Leaders of older releases still write it to the log.
+ */
 export function isRead({ valueType, intent }: { readonly valueType: string; readonly intent: string }): boolean {
   if (valueType === 'RUN_OUTPUT') return intent === 'READ';
   return valueType === 'RUN' || valueType === 'FAILED_RUN' ? intent === 'GET' || intent === 'GET_JOURNAL' : valueType === 'KEY_LOOKUP';
 }
 
-/** Whether a command changes nothing and needs no confirmed leader. It is written only if the leader cannot answer from its memory. */
+/**
+ * Whether a command only watches an instance or its output. It changes nothing, so the leader need not confirm its leadership first. It is
+ * written to the log only if the leader cannot answer from its memory.
+ */
 export function isWatch({ valueType, intent }: { readonly valueType: string; readonly intent: string }): boolean {
   return valueType === 'INSTANCE_WATCH' || (valueType === 'RUN_OUTPUT' && intent === 'FOLLOW');
 }

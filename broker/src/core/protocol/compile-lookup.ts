@@ -1,8 +1,8 @@
 /**
- * Turns a table by value type and intent into a function of two `switch` statements.
+ * Compiles a table that is indexed by value type and intent into a function of two nested `switch` statements, for speed.
  *
- * Every record is looked up several times. V8 finds a member whose name changes from call to call in a cache for the
- * whole program, which is often not in the caches of the processor. A `switch` only compares addresses.
+ * Every record is looked up several times. For `table[name]` with a name that changes from call to call, V8 uses one global (megamorphic)
+ * cache, which is often not in the CPU's caches. A `switch` over interned strings only compares addresses.
  */
 
 /** Returns the entry of a table; undefined if it has none. */
@@ -20,7 +20,7 @@ export function compileLookup<V>(table: Readonly<Record<string, Readonly<Record<
   const source = `
     const [${types.map((_, index) => `t${index}`).join(', ')}] = Object.values(table);
     return (valueType, intent) => { switch (valueType) { ${types.map(ofType).join('\n')} } };`;
-  // Nothing foreign: the text is made of the quoted names of our own tables.
+  // This is safe: the source has no outside input, only the quoted names of our own tables.
   // oxlint-disable-next-line typescript/no-implied-eval
   return new Function('table', source)(table) as Lookup<V>;
 }

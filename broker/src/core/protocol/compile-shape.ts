@@ -1,10 +1,9 @@
 /**
- * Turns the fields of a shape into straight-line functions, once, when the shape is declared. It
- * takes names from our own declarations only.
+ * Generates the encoder, decoder and constructors of a shape (an object with a fixed list of fields, see `field.ts`) as straight-line
+ * JavaScript, once, when the shape is declared. It takes names from our own declarations only.
  *
- * Every record passes here several times. A loop over names would make each access one that the
- * machine cannot predict, shared by all shapes; a function written out for one shape reads and
- * makes objects of one form and costs a fifth.
+ * Every record passes here several times. A loop over field names, shared by all shapes, would make each property access megamorphic. A
+ * function that is written out for one shape sees objects of one hidden class, and costs a fifth of that.
  */
 import type { ByteReader, ByteWriter } from './bytes.ts';
 
@@ -28,8 +27,8 @@ export interface CompiledShape {
   /** A value with the members of another one. Unlike a spread, it has the hidden class of all other values. */
   readonly copy: (value: object) => object;
   /**
-   * Writes the number of fields, a bit for each of them, and those whose bit is set: the others are as
-   * in `base`. That is another value, or the initial one, which most members of most records have.
+   * Writes the number of fields, a bit for each field, and the fields whose bit is set. The other fields are equal to those of `base`,
+   * which is by default the initial value: most fields of most records are unset.
    */
   readonly write: (out: ByteWriter, value: object, base?: object) => void;
   /**
@@ -90,12 +89,12 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
         return reused;
       },
     };`;
-  // Nothing foreign: the text is made of the checked names above.
+  // This is safe: the source has no outside input, only the names that were checked above.
   // oxlint-disable-next-line typescript/no-implied-eval
   return new Function('fields', 'bits', 'skipBits', source)(fields, readBits, skipBits) as CompiledShape;
 }
 
-/** Returns the statements that write some bytes, three with each call: these are always a small integer. */
+/** Returns the statements that write some bytes, three with each call, because three bytes always fit into V8's small integers. */
 function writeBytes(bytes: readonly string[]): string {
   const first = bytes.slice(0, 3).map((byte, index) => `${byte} << ${index * BITS}`);
   return first.length === 0 ? '' : `out.lowBytes(${first.join(' | ')}, ${first.length}); ${writeBytes(bytes.slice(3))}`;

@@ -2,7 +2,7 @@
 import { getBOMEncoding } from '@exodus/bytes/encoding-browser.js';
 import type { Problem } from './problem.ts';
 
-/** Some tools add a byte order mark to a text that has one. */
+/** Matches several marks, because some tools add a byte order mark to a text that already has one. */
 const BYTE_ORDER_MARKS = /^\ufeff+/;
 const ZERO_BYTES: Problem = { problem: 'has zero bytes, as UTF-16 without a byte order mark and UTF-32 have: save it as UTF-8' };
 
@@ -21,9 +21,13 @@ export function decodeText(bytes: Uint8Array, unmarked = 'utf-8'): string | Prob
   return text.includes('\0') ? ZERO_BYTES : text.replace(BYTE_ORDER_MARKS, '');
 }
 
-/** Like {@link decodeText}, for a resource that is deployed, and so is never refused. Invalid bytes become replacement characters. */
+/**
+ * Like {@link decodeText}, for a resource that is already deployed, and so must never be refused. Invalid bytes become replacement
+ * characters.
+ */
 export function decodeStoredText(bytes: Uint8Array, unmarked = 'utf-8'): string {
-  // Releases up to 0.6.0 deployed UTF-16 without a mark. XML and JSON begin with a character of ASCII.
+  // Releases up to 0.6.0 deployed UTF-16 without a mark. XML and JSON begin with an ASCII character, so a zero byte there shows the byte
+  // order.
   const stored = bytes[0] === 0 ? 'utf-16be' : bytes[1] === 0 ? 'utf-16le' : unmarked;
   return new TextDecoder(encodingOf(bytes, stored)).decode(bytes).replace(BYTE_ORDER_MARKS, '');
 }

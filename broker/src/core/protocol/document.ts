@@ -14,12 +14,12 @@ export interface Member {
 const COMPARED_MEMBERS_MAX = 12;
 
 /**
- * Names that were read before, each at a place that follows from its characters. All instances of a process then share one
- * string for a name, which is hashed once and compared by its address. A power of two.
+ * Slots in the cache of member names that were read before; a hash of a name's characters gives its slot. All instances of a process then
+ * share one string for a name, which is hashed once and compared by its address. Must be a power of two.
  */
 const KNOWN_NAMES = 1024;
 const KNOWN_NAME_LENGTH_MAX = 64;
-/** The later names of a very wide document would only push each other out. */
+/** Only so many members of a document use that cache. The later names of a very wide document would only evict each other. */
 const KNOWN_MEMBERS_MAX = 100;
 const knownNames = Array<string>(KNOWN_NAMES).fill('');
 
@@ -35,7 +35,10 @@ export function documentMembers(text: string): readonly Member[] {
   return byName.size === members.length ? members : [...byName.values()];
 }
 
-/** The same for an object of `count` members without white space or repeated names. Its last value is not read. */
+/**
+ * Like {@link documentMembers}, for an object that is known to have `count` members and no white space or repeated names. It is faster,
+ * because the last value need not be scanned.
+ */
 export function countedMembers(text: string, count: number): readonly Member[] {
   return compactMembers(text, count) ?? [];
 }
@@ -51,7 +54,7 @@ function hasRepeatedName(members: readonly Member[]): boolean {
   return false;
 }
 
-/** Splits an object in one pass. Undefined: it is none, or has white space between its tokens. */
+/** Splits an object in one pass. Undefined: the text is not an object, or has white space between its tokens. */
 function compactMembers(text: string, count = 0): Member[] | undefined {
   if (text.charCodeAt(0) !== 0x7b) return undefined;
   const members: Member[] = [];
@@ -73,7 +76,7 @@ function unescaped(written: string): string {
   return written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written;
 }
 
-/** The name between two quotes; see {@link KNOWN_NAMES}. */
+/** Returns the member name between two offsets, from the cache of known names if it is there. */
 function sharedName(text: string, start: number, end: number): string {
   const length = end - start;
   const some = text.charCodeAt(start) + text.charCodeAt(start + (length >> 1)) * 11 + text.charCodeAt(end - 1) * 67;
@@ -96,7 +99,7 @@ export function documentOf(entries: Iterable<readonly [string, string]>): string
   return `{${text}}`;
 }
 
-/** The same for the rows of variables. Each job needs it, so it makes no pairs of them. */
+/** Like {@link documentOf}, for variables. It runs for each job, so it avoids allocating a pair for each variable. */
 export function documentOfVariables(variables: Iterable<Member>): string {
   let text = '';
   for (const { name, value } of variables) text += `${text === '' ? '' : ','}${quoted(name)}:${value}`;

@@ -1,7 +1,10 @@
-/** The JSON texts in which entries keep messages and lists, and how the history tells their form. */
+/**
+ * The JSON formats of values in a job's journal (the record of its handler's steps, sleeps, waits and calls): messages and lists. Also the
+ * marker by which the history database tells the form of a journal entry, such as MESSAGE or FAN_OUT.
+ */
 import type { EntryForm } from './values/journal.ts';
 
-/** What the history has as the correlation key of an entry that is not PLAIN. */
+/** The history has no column for an entry's form. It stores this marker as the correlation key of each entry that is not PLAIN. */
 export function markOf(form: EntryForm): string {
   return `millrace:${form.toLowerCase().replace('_', '-')}`;
 }
@@ -10,7 +13,7 @@ export function hasForm({ correlationKey }: { readonly correlationKey: string | 
   return correlationKey === markOf(form);
 }
 
-/** The value of a message, and of the receive that takes it. */
+/** The JSON value of a message that was sent to a run, and of the journal entry that receives it. */
 export function messageValue(name: string, data: string): string {
   return `{"name":${JSON.stringify(name)},"data":${data}}`;
 }
@@ -21,7 +24,10 @@ export function messageNameIn(value: string): string | undefined {
   return quoted && (JSON.parse(quoted) as string);
 }
 
-/** The mailbox of a retry has the messages that the waits of the earlier run took, under names that begin so. */
+/**
+ * A retried run repeats the waits of the earlier run, but their published messages are used up. So the retry gets those messages in its
+ * mailbox (its queue of unread messages), under names with this prefix.
+ */
 export const PUBLISHED_PREFIX = 'millrace:published:';
 
 interface Wait {
@@ -29,7 +35,10 @@ interface Wait {
   readonly correlationKey: string | null;
 }
 
-/** The name of such a message. A wait gets it only if its message name and its correlation key are the same again. */
+/**
+ * The mailbox name of a published message that is kept for a retry. A wait gets it only if its message name and its correlation key are the
+ * same again.
+ */
 export function publishedName({ target, correlationKey }: Wait): string {
   return PUBLISHED_PREFIX + JSON.stringify([target, correlationKey]);
 }

@@ -1,12 +1,15 @@
-/** What error messages have in common that differ only in their numbers, keys and addresses. */
+/** Groups error messages by cause: finds the pattern of messages that differ only in their numbers, ids and addresses. */
 
 /** Ids such as `0b6cf8f1-5d5e-4c1e-8f0a-9d2f3b6a7c11` or `9f86d081884c7d65`, and numbers. */
 const NUMBER = /\b(?=[a-f-]*\d)(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{12,})\b|\d+/.source;
 
-/** Of a name within an address. Accented Latin letters count, but no script that is written without spaces. */
+/** The characters of a name within an address. Accented Latin letters count, but no script that is written without spaces. */
 const LETTER = String.raw`\w#%+~\u00c0-\u024f-`;
 const NAME = `[.${LETTER}]{0,254}[${LETTER}]`;
-/** Other words with a dot are more likely code, such as `order.total`, which tells causes apart. */
+/**
+ * The endings that make a dotted word a host or a file. Other dotted words are more likely code, such as `order.total`, and stay in the
+ * pattern because they tell causes apart.
+ */
 const ENDINGS = 'com|org|net|io|pdf|csv|txt|xml|zip|gz|docx?|xlsx?|jpe?g|png|gif|webp|heic|tiff?|svg|mp[34]|mov|mkv|wav';
 /** A URL, a mail address, a path, an IPv6 address, a host or a file. Each begins a word, so the search is linear. */
 const ADDRESS = String.raw`(?<![./\\${LETTER}])(?:${[
@@ -25,11 +28,11 @@ export function errorPattern(message: string): string {
   return message.replace(VARIABLE_PARTS, '#');
 }
 
-/** Both split into text, variable part, text and so on. A # counts as a variable part. */
+/** With `split`, these two patterns give fixed text, variable part, fixed text and so on. A # counts as a variable part. */
 const PARTS = new RegExp(`(${VARIABLE_PARTS.source}|#)`, 'i');
 const NUMBERS = new RegExp(`(${NUMBER}|#)`, 'i');
 
-/** Of two messages with one pattern, returns what they share: a # only where they differ. Either may be such a result. */
+/** Merges two messages that have the same pattern, with a # only where they differ. Either argument may be an earlier result. */
 export function commonMessage(one: string, other: string): string {
   return merged(one, other, PARTS, (left, right) => merged(left, right, NUMBERS, () => '#') ?? '#') ?? errorPattern(one);
 }

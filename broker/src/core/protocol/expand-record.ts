@@ -1,4 +1,10 @@
-/** Expands the events of plain runs to those of an ordinary process instance, and shows those of id reservations as those of messages. */
+/**
+ * Translates records that only the broker uses into those that exporters and other readers of the log expect.
+ *
+ * - An enqueued job is a process instance with one task. To save work, its start and its completion can each be logged as one PLAIN_RUN
+ *   event (a *plain run*). Such an event is expanded to all the events that an ordinary instance would have written.
+ * - The RUN_ID events, which reserve and release the id of a job, are shown as the MESSAGE events that old releases wrote for that.
+ */
 
 import { documentMembers, type Member } from './document.ts';
 import { RESULT_VARIABLE } from './job-definition.ts';
@@ -10,7 +16,7 @@ import { processInstance } from './values/process-instance.ts';
 type Job = Value<'JOB'>;
 type Add = <T extends ValueTypeName>(valueType: T, intent: Intent<T>, key: number, value: Value<T>) => void;
 
-/** The events of a start and of a completion, without those of variables. */
+/** The number of events that a start and a completion expand to, without those of variables. */
 const START_EVENTS = 6;
 const COMPLETION_EVENTS = 5;
 

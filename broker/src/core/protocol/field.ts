@@ -1,11 +1,14 @@
 /**
- * The field kinds that value types are declared with: each knows its binary form, its JSON form and
- * its initial value.
+ * The kinds of fields (text, int, key, list, shape ...) from which the values of log records are declared. Each kind knows its binary form,
+ * its JSON form and its initial value.
+ *
+ * A field can name a *feature level*: the version of the stored formats that a cluster has agreed to write. It is raised only after all
+ * brokers are upgraded, so no broker gets a field that it cannot read.
  */
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { type CompiledField, compileShape } from './compile-shape.ts';
 
-/** Turns the counters of one partition into the digits of wire keys, for JSON. */
+/** Formats keys for JSON. In memory a key is a counter of one partition; clients see a 64-bit number that also names the partition. */
 export interface KeyDigits {
   /** A key issued by the partition that wrote the record. */
   local(counter: number): string;
@@ -19,9 +22,9 @@ export interface KeyDigits {
 export interface Field<T> {
   readonly kind: string;
   readonly initial: T;
-  /** See {@link since}. Default 0. */
+  /** The first feature level that allows the field, set by {@link since}. Default 0. */
   readonly level?: number;
-  /** See {@link hintSince}. */
+  /** Whether the field is cleared below its level, instead of the command being rejected. Set by {@link hintSince}. */
   readonly isHint?: boolean;
   /** Of a shape: its fields. */
   readonly fields?: Readonly<Record<string, Field<unknown>>>;
@@ -191,7 +194,7 @@ export function enumValue<const W extends readonly string[]>(
   };
 }
 
-/** The name of {@link enumValue} in the accepted schema and its test. */
+/** The former name of {@link enumValue}. The schema that is recorded for each release, and its test, still use it. */
 export const word = enumValue;
 
 /** A list of one kind. */
@@ -242,7 +245,10 @@ export function map<T>(item: Field<T>): Field<Readonly<Record<string, T>>> & { r
   };
 }
 
-/** An empty list that is not the initial one itself would be written, and an older reader would stumble over it. */
+/**
+ * Lets the codec compare a newer object field by content. Otherwise an empty list that is not the initial object itself would count as set
+ * and be written, and an older broker, which does not know the field, would misread the record.
+ */
 function compiledField(field: Field<unknown>): CompiledField {
   return field.level === undefined || typeof field.initial !== 'object' ? field : { ...field, isUnset: (value) => isUnset(field, value) };
 }
@@ -254,7 +260,7 @@ export type FieldsValue<F> = { readonly [N in keyof F]: FieldValue<F[N]> };
 export interface ShapeValues<V> {
   /** Returns a whole value from some of its members. */
   complete(draft: Partial<V>): V;
-  /** Returns a value to change before anybody else sees it. On frequent paths it costs a fraction of a spread. */
+  /** Returns a mutable copy, to be changed before anybody else sees it. On hot paths it costs a fraction of a spread. */
   copy(value: V): { -readonly [N in keyof V]: V[N] };
 }
 
@@ -267,7 +273,7 @@ export function shape<const F extends Record<string, Field<unknown>>>(
 ): Field<FieldsValue<F>> & ShapeValues<FieldsValue<F>> & { readonly fields: F } {
   const names = Object.keys(fields);
   const kinds = names.map((name) => fields[name] as unknown as Field<unknown>);
-  // They are not wrapped: V8 would see all shapes in the one wrapper, and could inline none.
+  // The compiled functions are returned as they are. Through one shared wrapper, V8 would see all shapes at one call site and inline none.
   const { initial, complete, copy, write, read } = compileShape(names, kinds.map(compiledField));
   return {
     kind: `{${names.map((name, index) => `${name}: ${kinds[index]?.kind}`).join(', ')}}`,

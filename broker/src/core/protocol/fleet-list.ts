@@ -1,4 +1,7 @@
-/** The list of the clusters of a fleet, as the engine, brokers and proxies read it. `fleet.proto` explains its members. */
+/**
+ * Helpers for the list of the clusters of a fleet (several clusters behind one address), as the engine, brokers and proxies read it. A
+ * *foreign* cluster speaks only Zeebe's protocol, and a *lost* one was given up by an operator. `fleet.proto` explains each member.
+ */
 import type { FieldValue } from './field.ts';
 import type { clusterEntry, clusterList } from './values/fleet.ts';
 
@@ -17,12 +20,15 @@ export function entryOf(list: FleetList, clusterId: number): FleetEntry | undefi
   return list.clusters.find(({ id }) => id === clusterId);
 }
 
-/** The ids of the clusters that own routing keys in the era of the list, ascending. There is at least one. */
+/**
+ * The ids of the clusters among which routing keys (such as business ids and correlation keys) are divided, ascending. There is at least
+ * one.
+ */
 export function ownersOf(list: FleetList): readonly number[] {
   return list.clusters.filter(({ state, isForeign }) => state === 'active' && !isForeign).map(({ id }) => id);
 }
 
-/** Whether the link carries commands to a cluster and from it. */
+/** Whether the brokers of a cluster exchange commands with the other clusters. It has an `identity` once it has joined. */
 export function isLinked({ state, isForeign, identity }: FleetEntry): boolean {
   return !isForeign && state !== 'lost' && identity !== '';
 }

@@ -1,8 +1,11 @@
-/** The rejections of a cluster whose place in its fleet does not allow a command. They change nothing, so a proxy asks another cluster. */
+/**
+ * The rejections of a cluster whose role in its fleet (several clusters behind a proxy) does not allow a command. They change nothing, so a
+ * proxy can ask another cluster. The *home* is the one cluster that takes deployments and changes the list of clusters.
+ */
 import { entryOf, type FleetList } from './fleet-list.ts';
 import { type Rejection, rejection } from './record.ts';
 
-/** `state` continues "cluster 3", for example with "is draining". */
+/** The cluster takes no new instances. `state` completes the sentence "cluster 3 ...", for example with "is draining". */
 export function noCreates(clusterId: number, state: string): Rejection {
   return rejection(
     'INVALID_STATE',

@@ -1,4 +1,7 @@
-/** Headers of a job name deployed files by wire keys. Their counters are the same in all clusters of a fleet. */
+/**
+ * Rewrites the keys of deployed files (linked resources and forms) in a job's headers for another cluster of a fleet. A key consists of a
+ * partition number and a counter. A deployed file has the same counter in all clusters, so only the partition number is replaced.
+ */
 import { counterOfKey, partitionOfKey, wireKey } from './key.ts';
 
 type Headers = Readonly<Record<string, string>>;
@@ -10,13 +13,13 @@ function keyIn(partition: number, key: string): string {
   return String(wireKey(partition, counterOfKey(BigInt(key))));
 }
 
-/** Gives the linked files the keys that they have in a deployment partition. */
+/** Rewrites the keys in the header `linkedResources` to those of the deployment partition with the number `partition`. */
 export function withLinksOf(headers: Headers, partition: number): Headers {
   const linkedResources = headers.linkedResources?.replace(LINKED_KEY, (key) => keyIn(partition, key));
   return linkedResources === undefined ? headers : { ...headers, linkedResources };
 }
 
-/** The same for the form, if its key is one of `formerPartition`. A model can put any other text there. */
+/** Rewrites the key of the form, but only if it is a key of `formerPartition`: a model can put any other text into that header. */
 export function withFormOf(headers: Headers, partition: number, formerPartition: number): Headers {
   const key = headers[FORM_KEY_HEADER] ?? '';
   const isDeployed = /^\d{1,19}$/.test(key) && partitionOfKey(BigInt(key)) === formerPartition;

@@ -1,4 +1,7 @@
-/** Clears the hints of a command, for a cluster or a partition that is below their feature level. */
+/**
+ * Clears the hints of a command. A hint is an optional field that the command also works without (`hintSince` in `field.ts`). During a
+ * rolling upgrade, the receiver's feature level may not allow such a field yet. Clearing it keeps the command from being rejected.
+ */
 import type { Field } from './field.ts';
 import type { AnyCommand } from './record.ts';
 import { valueTypes } from './value-types.ts';
@@ -7,13 +10,13 @@ type Clear = (value: unknown) => unknown;
 
 const CLEARS = new Map(Object.entries(valueTypes).map(([name, { codec }]) => [name, clearOf(codec as Field<unknown>)]));
 
-/** The command may need a higher level all the same. */
+/** Returns the command with all hints reset. Its other fields may still need a higher feature level. */
 export function withoutHints(command: AnyCommand): AnyCommand {
   const clear = CLEARS.get(command.valueType);
   return clear === undefined ? command : ({ ...command, value: clear(command.value) } as AnyCommand);
 }
 
-/** Undefined if the field has no hint. */
+/** Returns the function that clears the hints within a value of this field; undefined if the field contains no hint. */
 function clearOf({ isHint, initial, item, fields = {} }: Field<unknown>): Clear | undefined {
   if (isHint) return () => initial;
   const ofItem = item && Array.isArray(initial) ? clearOf(item) : undefined;

@@ -37,10 +37,13 @@ export function jobTypeOfProcess(processId: string): string {
   return processId.slice('job.'.length).replace(/_x([\dA-F]{4})_/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
 }
 
-/** The runs of a sequence share a business id, which begins with this. It is also their `idScope`, so a sequence spans job types. */
+/**
+ * A sequence is a named series of enqueued jobs that run one after another. They share one business id: this prefix and the name. The
+ * prefix is also their `idScope`, within which business ids are unique, so a sequence can span job types.
+ */
 export const SEQUENCE_PREFIX = 'millrace:sequence:';
 
-/** The id and the sequence that a business id stands for. At least one is empty. */
+/** Decodes a business id into the job's own id or the name of its sequence. At least one of the two is empty. */
 export function namesOfRun(businessId: string): { readonly id: string; readonly sequence: string } {
   return businessId.startsWith(SEQUENCE_PREFIX)
     ? { id: '', sequence: businessId.slice(SEQUENCE_PREFIX.length) }
@@ -75,7 +78,10 @@ export function jobResource(type: string): { readonly resourceName: string; read
   return { resourceName: `${id}.bpmn`, resource: Uint8Array.from(xml, (character) => character.charCodeAt(0)) };
 }
 
-/** Within this, an id in a sequence is unique. */
+/**
+ * The scope (`idScope`) of the reservation for a job that has both a sequence and an id: within its sequence, such a job is identified by
+ * its process and its id.
+ */
 export function scopeInSequence(processId: string, id: string): string {
   return `${processId}\n${id}`;
 }

@@ -1,4 +1,9 @@
-/** The names of the marks KEPT_CHILD, and the marks in which a fan-out that runs again keeps its outcomes. */
+/**
+ * Helps a retried job resume the child jobs that its handler has called. The caller's journal stores a *mark* (a row that is not replayed)
+ * of the form KEPT_CHILD for each failed child, and the repeated call takes the child's progress from it. This file builds and parses the
+ * names of those marks. For a fan-out (one call with many children), it also makes marks with the outcomes of the children that need not
+ * run again.
+ */
 import { splitValues } from './entry-values.ts';
 
 interface Call {
@@ -6,14 +11,16 @@ interface Call {
   readonly occurrence: number;
 }
 
-/** A child of a fan-out. With other inputs, the fan-out does not find it. */
+/** Identifies a child of a fan-out. `digest` is a checksum of all inputs, so a fan-out that is repeated with other inputs finds no mark. */
 export interface ChildPlace {
   readonly total: number;
   readonly digest: number;
   readonly index: number;
 }
 
-/** The marks of one fan-out must fit into the command of a retry, in characters. Each takes so many beside its name and value. */
+/**
+ * The marks of one fan-out must fit into the command of a retry: `lengthMax` characters. Each takes `overhead` beside its name and value.
+ */
 const OUTCOMES = { lengthMax: 1024 * 1024, overhead: 32 };
 
 export function keptChildName({ name, occurrence }: Call, place?: ChildPlace): string {
@@ -26,8 +33,9 @@ export function callOfKeptChild(markName: string): Call {
 }
 
 /**
- * The marks for the children of a fan-out that have none in `kept`, and so do not run again. `packed` is a result of `packOutcomes`.
- * Undefined: no child is kept, or the outcomes are too large.
+ * Returns a mark with the outcome of each child of a fan-out that does not run again. `kept` has the mark names of the children that do.
+ * `packed` is a JSON list of the digest, and then the failure and the result of each child (`packOutcomes`). Undefined if no child of this
+ * fan-out is in `kept`, or if the outcomes are too large.
  */
 export function outcomeMarks(call: Call, packed: string, kept: ReadonlySet<string>): { name: string; value: string }[] | undefined {
   if (kept.size === 0 || !packed.startsWith('[')) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Keys: a counter inside one partition, a 64-bit number on the wire. The wire form is built at the
- * edge and nowhere else.
+ * Keys: a counter inside one partition, a 64-bit number on the wire. The wire form adds the partition number. It is built only where a key
+ * leaves its partition.
  */
 
 /** Bits of a wire key that hold the counter; the upper 13 hold the partition number. */
@@ -42,7 +42,10 @@ export function clusterOfKey(key: bigint): number {
   return Math.floor(partitionOfKey(key) / PARTITIONS_PER_CLUSTER);
 }
 
-/** Of a partition id that is counted from one cluster into another: the difference of their ids. 0 within a cluster. */
+/**
+ * Decodes a relative partition id, by which one cluster addresses a partition of another: 64 times the difference of the cluster ids, plus
+ * the partition's own id. Returns that difference, which is 0 within a cluster.
+ */
 export function clustersAway(partitionId: number): number {
   return Math.floor(partitionId / PARTITIONS_PER_CLUSTER);
 }

@@ -1,6 +1,7 @@
 /**
- * A reservation as a buffered message, which is its released form. The state and the log have it only from below feature level 5. Exporters
- * still get it, and so do other clusters.
+ * Converts id reservations to and from their old form. A reservation keeps a second run (an enqueued job) from taking an id that is in use.
+ * Old releases stored it as a buffered BPMN message with a special name. The state and the log have that form only in data from below
+ * feature level 5, but exporters and the other clusters of a fleet still get it.
  */
 import type { Value } from './value-types.ts';
 import { LEAVING, message } from './values/message.ts';
@@ -11,7 +12,7 @@ type Delivery = Value<'FLEET_DELIVERY'>;
 type Sent = Pick<Message & Delivery, 'tenantId' | 'name' | 'correlationKey' | 'messageId' | 'timeToLive' | 'variables' | 'processIds'>;
 
 const NAME_PREFIX = 'millrace:id:';
-/** Name and correlation key say which id is held, so all have the same message id. */
+/** The message's name and correlation key already identify the reserved id, so all reservations have the same message id. */
 const MESSAGE_ID = 'id';
 const VARIABLES = /^\{"key":"(-1|\d{1,19})"\}$/;
 
@@ -23,17 +24,17 @@ export function hasReservationName({ name }: { readonly name: string }): boolean
   return name.startsWith(NAME_PREFIX);
 }
 
-/** A user can publish under such a name, too. */
+/** Whether a message is a reservation. The name is not enough, because a user can publish under such a name, too. */
 export function isReservation(sent: Sent): boolean {
   return hasReservationName(sent) && sent.messageId === MESSAGE_ID && VARIABLES.test(sent.variables);
 }
 
-/** Enough of a message to find that of a reservation. */
+/** Returns a message with only the fields that are needed to look up a reservation. */
 export function messageNamed({ tenantId, idScope, businessId }: ReservationName): Message {
   return message.codec.complete({ tenantId, name: NAME_PREFIX + idScope, correlationKey: businessId, messageId: MESSAGE_ID });
 }
 
-/** No process gets it, so its list of takers has the request. */
+/** Encodes a reservation as a message. No process ever receives it, so `processIds` is free to hold the request id. */
 export function messageOfReservation(reservation: IdReservation): Message {
   const { runKey, requestId, timeToLive, deadline, isLeaving, hasArrived } = reservation;
   const [variables, processIds] = [`{"key":"${runKey}"}`, requestId === '' ? [] : [requestId]];
@@ -52,13 +53,16 @@ export function reservationOfMessage(value: Message): IdReservation | undefined 
   };
 }
 
-/** `isMoved`: the reservation itself travels, and not a change of it. */
+/**
+ * Encodes a reservation for delivery to another cluster. `isMoved`: the reservation itself moves there; otherwise this is an update of it.
+ */
 export function deliveryOfReservation(reservation: IdReservation, isMoved: boolean): Partial<Delivery> {
   const { tenantId, name, correlationKey, messageId, timeToLive, variables, processIds } = messageOfReservation(reservation);
   const sent = { tenantId, name, correlationKey, messageId, timeToLive, variables, processIds, isMoved };
   const { runKey, latestKey } = reservation;
   if (latestKey === runKey) return sent;
-  // A cluster below level 5 reads no shared reservation. Without the key, the news of a run that joins means nothing there.
+  // Several runs share the reservation. A cluster below level 5 ignores `sharedHold`. If the delivery only says that another run has
+  // joined, the key is left out of the variables, so that such a cluster does not take the delivery for a reservation.
   return { ...sent, variables: isMoved || timeToLive > 0 ? variables : '{}', sharedHold: { runKey, latestKey } };
 }
 

@@ -1,6 +1,7 @@
 /**
- * The only file that reads the text of a refusal. Zeebe, builds without typed reasons, and logs below feature level 3 have nothing
- * else. The texts here are copies of theirs and never change; older builds read ours, so ours must go on matching.
+ * The only file that interprets the wording of an error message; other code uses typed reasons (`reasons.ts`). Zeebe, builds without typed
+ * reasons, and logs below feature level 3 give only the message. The patterns here copy their wording and never change. Older builds parse
+ * our messages in the same way, so ours must go on matching.
  */
 import type { Reason } from './reasons.ts';
 import type { AnyRecord } from './record.ts';
@@ -8,7 +9,7 @@ import { withoutCommand } from './rejection-prefix.ts';
 
 const MOVE_REMARK = ' (its process instance may have moved)';
 
-/** Texts quote what users have sent, so each pattern is anchored. A group is the number of the reason. */
+/** Messages quote user input, so each pattern is anchored. A capture group is the number that the reason carries. */
 const PATTERNS: readonly (readonly [RegExp, Reason | ((number: number) => Reason)])[] = [
   [/ \(its process instance may have moved\)$/, { name: 'MAY_HAVE_MOVED' }],
   [/^Expected to (?:find process definition|evaluate decision)/, { name: 'DEFINITION_NOT_FOUND' }],
@@ -65,12 +66,15 @@ export function saysGivenBack(errorMessage: string): boolean {
   return errorMessage === GIVEN_BACK;
 }
 
-/** A target of a move that cannot read the rows, because its level is lower, answers as if the move had been called off. */
+/**
+ * Whether the target of an instance move says that the move was called off. A target also gives this answer if its feature level is too low
+ * to read the instance.
+ */
 export function saysCalledOff(reason: string): boolean {
   return reason === 'the move was called off';
 }
 
-// The history keeps only the text of an incident and of a failed item of a batch operation.
+// The history keeps no typed reason for an incident or a failed item of a batch operation, so the following go by the message.
 
 export const ENDED_BEFORE_MOVE = 'it has ended or left before its turn';
 export const LOST_ITS_LEASE = 'The job lost its lease';

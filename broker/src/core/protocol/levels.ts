@@ -7,7 +7,7 @@ import type { AnyCommand, AnyRecord } from './record.ts';
 import type { ValueTypeLevels } from './value-type.ts';
 import { valueTypes } from './value-types.ts';
 
-/** The level of a log that names none. Its records replay as those of the first level with rolling upgrades. */
+/** The level that is assumed for a log that records none. Such a log replays like one of level 1, the first level with rolling upgrades. */
 export const FIRST_LEVEL = 1;
 
 /** The lowest and the highest level at which a build processes commands. Stored data of a lower level is raised to `min`. */
@@ -65,7 +65,10 @@ export function levelProblem({ name, level }: Feature, inForce: number): string 
   return `Expected feature level ${level} for ${name}, but the cluster is at level ${inForce}: upgrade all brokers and gateways, then run 'millrace admin finalize'`;
 }
 
-/** Returns the answer to a command that needs a higher level than `inForce`; undefined if it does not. It is in no log. */
+/**
+ * Returns the answer to a command that needs a higher level than `inForce`; undefined if it does not. This rejection is never written to
+ * the log.
+ */
 export function levelRejection(levels: FeatureLevels, inForce: number, command: AnyCommand): AnyRecord | undefined {
   const feature = levels.above(inForce, command);
   if (feature === undefined) return undefined;

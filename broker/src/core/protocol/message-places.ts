@@ -1,31 +1,43 @@
 /**
- * In which clusters of a fleet the messages and the subscriptions of a correlation key meet. A cluster is a *place* of a key if it
- * would own the key after the loss of one other cluster, or of one other site. So a key has an owner and a deputy, and a second
- * deputy if those two share a site. `test/simulation/fleet/places-model.ts` checks these rules.
+ * Decides in which clusters of a fleet the messages and the subscriptions of a correlation key meet. Each key ranks the clusters by a
+ * weighted hash, and the first one is its *owner*. So that messages still correlate during an outage, elements subscribe in several
+ * clusters. A cluster is a *place* of a key if it would own the key after the loss of one other cluster, or of one other site. So the
+ * places are the owner, a deputy, and a second deputy if those two share a site.
  *
- * Only the *rivals* of a cluster count, a set with one bit for each cluster id. With fewer rivals it is a place of more keys, and
- * with none of all. Elements subscribe by a set that lacks new owners until the cluster has looked for its *strays*, the keys of
- * which it holds something although it is no place. It takes messages by a set that has former owners until the elements have subscribed.
+ * When clusters come and go, places must change without a message missing its subscription. So each cluster is ranked only against its
+ * *rivals*, a set with one bit for each cluster id. With fewer rivals it is a place of more keys, and with no rivals it is a place of all
+ * keys.
  *
- * New weights come into force like a new cluster. Elements first subscribe by them, too. Then they decide who takes messages, and
- * elements subscribe by the former ones in each cluster until it has looked for its strays.
+ * - A new cluster takes keys away from the others. It becomes a rival of a cluster only after that one has searched for its *strays*: the
+ *   keys for which it still holds something although it is no longer their place. Elements go on subscribing there for the strays.
+ * - A cluster that leaves gives keys to the others. It stays in their `formerRivals`, so that they take no messages with those keys, until
+ *   the waiting elements have subscribed there.
+ * - New weights come into force in the same way. First, elements subscribe by both the old and the new weights. Then the new weights decide
+ *   who takes messages, and elements also subscribe by the old ones in each cluster until it has searched for its strays.
+ *
+ * `test/simulation/fleet/places-model.ts` checks these rules.
  */
 import { CLUSTERS_MAX, entryOf, type FleetEntry, type FleetList, isLinked } from './fleet-list.ts';
 import { hashOf, orderOf, ownerSet } from './routing-key-owner.ts';
 import { areSameWeights, type Weights } from './weighted-scores.ts';
 
-/** Stands in a set of rivals for the weights in force, while others are to follow. Like a rival, they keep keys from a cluster. */
+/**
+ * An extra bit for a set of rivals, above all cluster ids. It stands for the current weights while new ones are pending: like a rival, they
+ * keep some keys away from a cluster.
+ */
 export const PRESENT_WEIGHTS = 1 << CLUSTERS_MAX;
 
 /** A cluster that has not looked for its strays after so many changes of the weights gets all subscriptions. */
 const STRAY_WEIGHTS_MAX = 4;
 
-/** What a cluster has found under one version of the list. */
+/** What a cluster reports about its strays and its subscriptions, for one version of the list of clusters. */
 export interface PlaceFindings {
   /** Empty: it is still searching. `many`: there are too many to list. */
   readonly strays: '' | 'listed' | 'many';
   readonly strayHashes: readonly number[];
-  /** The clusters that have not confirmed its subscriptions for the keys of which they have become a place. */
+  /**
+   * The other clusters that have become a place of further keys, and have not yet confirmed this cluster's subscriptions for those keys.
+   */
   readonly copyingClusters: readonly number[];
 }
 
@@ -74,7 +86,7 @@ function needsSearch(list: FleetList, entry: FleetEntry): boolean {
   return entry.isUnsearched || entry.rivals !== rivalsIn(list, entry) || entry.strayWeights.length > 0;
 }
 
-/** Returns the list `after` a change, which has its version, with the rivals that follow from it. */
+/** Returns the list `after` with the rivals that follow from the change. `after` must already have its new version number. */
 export function withPlaces(before: FleetList, after: FleetList): FleetList {
   const hasOtherSites = after.clusters.some(({ id, site }) => (entryOf(before, id)?.site ?? site) !== site);
   const replaced = areSameWeights(before.ownerWeights, after.ownerWeights) ? [] : [before.ownerWeights];
@@ -85,7 +97,7 @@ export function withPlaces(before: FleetList, after: FleetList): FleetList {
     const strayWeights = [...entry.strayWeights, ...replaced];
     const kept = strayWeights.length > STRAY_WEIGHTS_MAX ? 0 : entry.rivals;
     const rivals = isNew ? rivalsIn(after, entry) : decisive(kept & ownerSet(after));
-    // It may have taken messages by itself, or by a list that this one does not follow from.
+    // Its strays are unknown: it may have taken messages outside the fleet, or under a list that this one does not follow from.
     const isUnknown = isNew || hasOtherSites || after.epoch !== before.epoch || known.joinedAt !== entry.joinedAt;
     const dropped = (known?.rivals ?? 0) & ~rivals;
     const hasFoundStrays = known?.isUnsearched === true && !entry.isUnsearched && entry.strayHashes.length > 0;
@@ -102,7 +114,7 @@ export function withPlaces(before: FleetList, after: FleetList): FleetList {
   return { ...after, clusters };
 }
 
-/** Returns the entries that the findings change. Those must be of all clusters that answer, and of this version of the list. */
+/** Returns the entries that the findings change. `findings` must cover all clusters that answer, and be for this version of the list. */
 export function placedEntries(list: FleetList, findings: ReadonlyMap<number, PlaceFindings>): readonly FleetEntry[] {
   const copying = new Set([...findings.values()].flatMap(({ copyingClusters }) => copyingClusters));
   return list.clusters.flatMap((entry) => {
@@ -113,7 +125,10 @@ export function placedEntries(list: FleetList, findings: ReadonlyMap<number, Pla
   });
 }
 
-/** Hashes are replaced only when half of them are gone, because each change of the list is written in all partitions. */
+/**
+ * Returns what a cluster's search changes in its entry. Stray hashes are replaced only when half of them are gone, because each change of
+ * the list is written in all partitions.
+ */
 function afterSearch(list: FleetList, entry: FleetEntry, { strays, strayHashes }: PlaceFindings): Partial<FleetEntry> | undefined {
   if (strays === '' || isPlaced(list, entry)) return undefined;
   if (strays === 'many') return entry.isUnsearched ? { rivals: 0, isUnsearched: false } : undefined;
@@ -125,7 +140,7 @@ function rivalsIn(list: FleetList, { id }: FleetEntry): number {
   return decisive(ownerSet(list) & ~(1 << id));
 }
 
-/** A single rival takes no key from a cluster, so it counts as none. */
+/** Returns 0 for a set of one: behind a single rival, a cluster is still the deputy, and so a place of every key. */
 function decisive(set: number): number {
   return (set & (set - 1)) === 0 ? 0 : set;
 }

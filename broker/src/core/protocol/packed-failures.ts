@@ -1,7 +1,13 @@
-/** A failed run keeps the outcomes of its children inside the values of its journal, so those values can hold errors, too. */
+/**
+ * Redacts credentials from the error messages that are nested inside journal values. A failed run stores the outcomes of its child jobs as
+ * JSON in the values of its journal, where the redaction of ordinary error fields does not reach them.
+ */
 import { type Field, longText } from './field.ts';
 
-/** In valid JSON, this matches only a whole string. The journal of a kept child is JSON in its member `value`. */
+/**
+ * In valid JSON, this matches only a whole string. `value` matches, too, because the stored journal of a child is JSON nested in that
+ * member.
+ */
 const MEMBER = /"(failureMessage|value)":("[^"\\]*(?:\\.[^"\\]*)*")/g;
 
 /** Applies `redact` to the errors in the JSON of a journal's value, and leaves the rest as it is. */
@@ -14,7 +20,7 @@ export function withRedactedFailures(json: string, redact: (text: string) => str
   });
 }
 
-/** A member `value` of a step's result may hold any text that only looks like JSON. */
+/** Parses a JSON string literal; empty if it is invalid, because a step's result may hold any text that only looks like JSON. */
 function textOf(literal: string): string {
   try {
     return JSON.parse(literal) as string;
@@ -23,7 +29,7 @@ function textOf(literal: string): string {
   }
 }
 
-/** The value of a journal entry. */
+/** The field kind for the value of a journal entry: a long text whose JSON export is redacted. */
 export function entryValue(): Field<string> {
   return { ...longText(), json: (value, { redact }) => JSON.stringify(redact ? withRedactedFailures(value, redact) : value) };
 }

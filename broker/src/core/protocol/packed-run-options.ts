@@ -1,10 +1,10 @@
 /**
- * The options of a run as the history stores them: a JSON array without names, because each run with options has one. Its queue and
- * its priority have columns of their own.
+ * Encodes the options of a run (an enqueued job) for the history database. They are a JSON array without names, to save space in the many
+ * rows that have one. The queue and the priority are left out, because they have columns of their own.
  */
 import { appendedOptions, type JobOptions, jobOptions, type RunOptions } from './values/job-options.ts';
 
-/** `idInSequence` is empty for a run that is in no sequence, or has no id. */
+/** `idInSequence`: the run's own id if it is in a sequence (runs that wait for each other); otherwise empty. */
 export type UnpackedOptions = JobOptions & { readonly idInSequence: string };
 
 const INITIAL: UnpackedOptions = { ...jobOptions.initial, idInSequence: '' };

@@ -1,6 +1,6 @@
 /**
- * Where a message lives: the partition its correlation key hashes to. Must never change, or
- * buffered messages and subscriptions part.
+ * Where a message lives: the partition its correlation key hashes to. Must never change, or buffered messages and their subscriptions would
+ * end up on different partitions.
  */
 
 /**

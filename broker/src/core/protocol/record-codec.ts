@@ -10,8 +10,8 @@ import { type AnyRecord, type CommandCaller, RANDOM_BYTES, RECORD_TYPES, REJECTI
 import { type Intent, type ValueTypeName, valueTypeByNumber, valueTypes } from './value-types.ts';
 
 /**
- * Forms of a record: its first byte. A new form takes the next number; readers refuse what is newer than
- * they are. Versions before 0.2 wrote the forms 1 to 3, in which each number takes eight bytes.
+ * The first byte of a record is its form. A new form takes the next number, and readers refuse forms that they do not know. WIDE is the
+ * last of the forms 1 to 3, which versions before 0.2 wrote, and in which each number takes eight bytes.
  */
 const WIDE = 3;
 /** A record that can be read alone. */
@@ -19,8 +19,8 @@ const ALONE = 4;
 /** A record of a batch, which may need earlier ones of that batch. */
 const IN_BATCH = 5;
 /**
- * The format that a data folder is marked with, so that a release without feature levels refuses it: 6 and 7 have the
- * forms of 5. Later releases go by the level of the folder.
+ * The version with which a data folder is marked. Versions 6 and 7 add no record form; they only make releases without feature levels
+ * refuse the folder. Later releases check the folder's feature level instead.
  */
 export const RECORD_FORMAT = 7;
 
@@ -141,9 +141,9 @@ function writeOrigin(out: ByteWriter, { position, sourcePosition, key, timestamp
 }
 
 /**
- * Marks the encoded record at `start` as the last of a batch whose companions follow in the next
- * one. Batches that are chained this way count as one: without the last of them none counts, or
- * half a step would be taken for a whole one. `goesOn` false: removes the mark.
+ * Marks the encoded record at `start`, the last of its batch, to say that records which belong with it follow in the next batch. Such a
+ * chain of batches is atomic: if its last batch is missing, none counts. Otherwise half of the events of a command could be taken for all
+ * of them. `goesOn` false: removes the mark.
  */
 export function markContinued(out: ByteWriter, start: number, goesOn: boolean): void {
   out.patchBits(start + BITS_AT, IS_CONTINUED, goesOn);
@@ -208,8 +208,8 @@ export function decodeRecord(bytes: Uint8Array): AnyRecord {
 }
 
 /**
- * Reads the next record of `input`. See {@link decodeRecord}. Records of a batch need `baseAt`. `reused`: a record of the same value
- * type, which is overwritten with its value; neither record may have a caller.
+ * Reads the next record of `input`. See {@link decodeRecord}. Records of a batch need `baseAt`. `reused`: a record of the same value type,
+ * which is overwritten with its value; neither record may have a caller (`actor` or `tenantIds`).
  */
 export function readRecord(input: ByteReader, baseAt?: BaseAt, reused?: AnyRecord): AnyRecord {
   const start = input.position;
@@ -295,8 +295,8 @@ function withRareMembers(record: AnyRecord, caller: CommandCaller | undefined, t
 const ALL_TENANTS = '*';
 
 /**
- * Returns who gave a command as one text: mostly the name alone. In front of it can be a line break and a
- * line with the tenants that the command may change.
+ * Encodes who gave a command as one string. Usually that is the actor's name alone. If the command is limited to some tenants, the string
+ * is a line break, the tenant ids, and then another line break and the name.
  */
 function callerText({ actor, tenantIds }: CommandCaller): string | undefined {
   if (tenantIds === undefined && actor?.startsWith('\n') !== true) return actor;

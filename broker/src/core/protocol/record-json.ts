@@ -1,6 +1,6 @@
 /**
- * Records as JSON text in the field's usual shape, with keys in full digits (they exceed 2^53 from
- * partition 4 on).
+ * Formats records as JSON in the shape that Zeebe's exporters write. The text is built by hand so that keys keep all their digits: they
+ * exceed 2^53 from partition 4 on.
  */
 import type { Field, KeyDigits } from './field.ts';
 import { partitionNumber, wireKey } from './key.ts';

@@ -41,8 +41,8 @@ export function rejection(type: RejectionType, problem: string, reason?: Reason)
 export const RANDOM_BYTES = 16;
 
 /**
- * Highest request number that means something only in its process. Higher ones are unique in the cluster, so
- * that a later leader can be asked about them.
+ * Request numbers up to this one are local to one operating system process. Higher ones are unique in the cluster, so that a later leader
+ * can be asked what became of the request.
  */
 export const PROCESS_REQUESTS_MAX = 2 ** 32;
 
@@ -76,8 +76,8 @@ export interface RecordOf<T extends ValueTypeName> {
   /** A number the client gave to recognise what its command caused; -1 for none. */
   readonly operationReference: number;
   /**
-   * Who waits for the answer; 0 for nobody. Up to {@link PROCESS_REQUESTS_MAX} it is a number of this
-   * process and means nothing after a restart. Higher numbers are unique in the cluster.
+   * The number of the request that waits for the answer; 0 for none. Up to {@link PROCESS_REQUESTS_MAX} it is local to the broker's process
+   * and means nothing after a restart. Higher numbers are unique in the cluster.
    */
   readonly requestId: number;
   /**
@@ -106,15 +106,15 @@ export interface CommandOf<T extends ValueTypeName> {
   readonly key: number;
   readonly value: Value<T>;
   readonly operationReference?: number;
-  /** See {@link RecordOf.actor}. */
+  /** The person who gave the command, if that is known. */
   readonly actor?: string | undefined;
-  /** See {@link RecordOf.tenantIds}. */
+  /** The tenants whose data the command may change. Undefined: any. */
   readonly tenantIds?: readonly string[] | undefined;
-  /** Only of a command of another partition. */
+  /** Set only on a command that another partition has sent. */
   readonly cause?: Cause | undefined;
 }
 
-/** The command whose step has sent a command to another partition. */
+/** Identifies the command whose processing has sent a command to another partition. */
 export interface Cause {
   readonly partitionId: number;
   readonly position: number;
@@ -132,7 +132,7 @@ export function variablesOf({ value }: AnyCommand): string {
 /** Who gave a command, and what it may change. */
 export type CommandCaller = Pick<AnyCommand, 'actor' | 'tenantIds'>;
 
-/** Adds who gave a command. Most commands have nobody, so the others may have another hidden class. */
+/** Adds who gave a command. That changes the record's hidden class, which is acceptable because most commands name nobody. */
 export function withCaller(record: AnyRecord, { actor, tenantIds }: CommandCaller): AnyRecord {
   if (actor === undefined && tenantIds === undefined) return record;
   return { ...record, ...(actor === undefined ? {} : { actor }), ...(tenantIds === undefined ? {} : { tenantIds }) };

@@ -1,11 +1,15 @@
 /**
- * Which cluster of a fleet a routing key belongs to: a request id, a business id, or the correlation key of a message. At most
- * one cluster holds a routing key. Only its owner begins to hold it, and only after all former owners have said that they do
- * not. The hash must never change, or clusters with different builds disagree.
+ * Decides which cluster of a fleet (several clusters behind a proxy) a routing key belongs to. A routing key is a request id, a business
+ * id, or the correlation key of a message. Its *owner* follows from a hash over the active clusters. An *era* is a time in which those
+ * clusters and their weights, and so all owners, stay the same.
+ *
+ * A cluster *holds* a routing key while it has data for it, such as a running instance. That can outlast an era. To prevent duplicates, at
+ * most one cluster may hold a routing key: only the owner begins to hold it, and only after all former owners have said that they do not.
+ * The hash must never change, or clusters with different builds disagree.
  */
 import { areSameWeights, compareScores, type Weights, weightOf } from './weighted-scores.ts';
 
-/** What the owner of a routing key depends on, of a cluster in the list. */
+/** The members of a cluster's list entry that decide which routing keys it owns or may still hold. */
 export interface RoutingKeyHolder {
   readonly id: number;
   readonly state: string;
@@ -15,16 +19,16 @@ export interface RoutingKeyHolder {
    * one of them. {@link BEFORE_THE_FLEET} stands for the time when it was alone.
    */
   readonly formerSets: readonly number[];
-  /** The weights that each of those sets had. The ones beyond its end were equal. */
+  /** The weights that belong to each of `formerSets`. A set without an entry here had equal weights. */
   readonly formerWeights: readonly Weights[];
   /**
-   * It may also hold the routing keys with these results of {@link hashOf}. They replace the former sets once it has looked at all its
-   * routing keys.
+   * The hashes ({@link hashOf}) of routing keys that the cluster holds although others own them. They replace `formerSets` once the cluster
+   * has checked all its routing keys.
    */
   readonly heldHashes: readonly number[];
 }
 
-/** What the owner of a routing key depends on, of the list. The era rises with each change of the set of owners or of their weights. */
+/** The members of the list of clusters that decide who owns a routing key. */
 export interface RoutingKeyHolders {
   readonly era: number;
   readonly ownerWeights: Weights;
@@ -34,16 +38,16 @@ export interface RoutingKeyHolders {
 const BEFORE_THE_FLEET = 0;
 /** With more former sets than this, a cluster is asked about every routing key. */
 const FORMER_SETS_MAX = 8;
-/** A cluster that holds more routing keys of others keeps its former sets, because each copy of the list carries the hashes. */
+/** The most `heldHashes` of a cluster, because each copy of the list carries them. A cluster with more keeps its former sets instead. */
 export const HELD_HASHES_MAX = 2_000;
-/** Far above every era, and below the limit of the contract. */
+/** Added to the era by {@link claimedEra}. It is far above every real era, and still fits the contract's 32 bits. */
 const WEIGHTED_ERAS = 2 ** 30;
 const NAMED_CLUSTER = /^@(\d|1[0-5]):/;
 
-/** All of a routing key that decides about its owner. */
+/** What is needed of a routing key to find its owner. */
 export interface HashedRoutingKey {
   readonly hash: number;
-  /** -1: it names none. */
+  /** The cluster that a prefix such as `@3:` names; -1 without such a prefix. */
   readonly namedCluster: number;
 }
 
@@ -62,14 +66,15 @@ export function ownerOf(list: RoutingKeyHolders, routingKey: string | HashedRout
 }
 
 /**
- * The era that a proxy names in a claim. One of an earlier release gets the list without its weights, and would ask the wrong
- * clusters. It names the plain era, so they refuse it.
+ * The era that a proxy sends with a command, so that the cluster can check that both use the same list. It is offset if weights matter. A
+ * proxy of an earlier release gets the list without its weights, and would ask the wrong clusters. That proxy sends the era without the
+ * offset, so the clusters refuse its commands.
  */
 export function claimedEra({ era, ownerWeights, clusters }: RoutingKeyHolders): number {
   return ownerWeights.length > 0 || clusters.some(({ formerWeights }) => formerWeights.length > 0) ? era + WEIGHTED_ERAS : era;
 }
 
-/** Whether a claim has the era of a partition, but was made without its weights. */
+/** Whether a proxy has sent the partition's era without the offset, and so does not know the weights. */
 export function lacksWeights(claimed: number, ofPartition: number | undefined): boolean {
   return claimed + WEIGHTED_ERAS === ofPartition;
 }
@@ -114,7 +119,7 @@ function withFormerSet({ id, formerSets, formerWeights }: RoutingKeyHolder, set:
   return { formerSets: [...formerSets, set], formerWeights: weights.length === 0 ? formerWeights : [...known, weights] };
 }
 
-/** For a cluster that is asked about every routing key. */
+/** Former sets by which a cluster was the sole owner, so that it is asked about every routing key. */
 export function formerOwnerOfAll(clusterId: number): FormerSets {
   return { formerSets: [1 << clusterId], formerWeights: [] };
 }
@@ -130,8 +135,9 @@ export function settled<L extends RoutingKeyHolders>(list: L, clusterId: number,
 }
 
 /**
- * Whether the routing keys of a cluster count. One that joins again after a restore or a forced promotion still holds those that it owned.
- * One that is new or was declared lost counts when it is active, so that no call waits for a cluster that may never join.
+ * Whether a cluster must be asked about the routing keys that it may hold. A cluster that joins again after a restore or a forced promotion
+ * of its standby still holds those that it owned. A cluster that is new, or was declared lost, is asked only once it is active, so that no
+ * call waits for a cluster that may never join.
  */
 export function sharesRoutingKeys({ state, formerSets, heldHashes }: RoutingKeyHolder): boolean {
   if (state !== 'joining') return state === 'active' || state === 'draining';
@@ -171,8 +177,8 @@ function ownerIn(set: number, weights: Weights, routingKey: string | HashedRouti
 }
 
 /**
- * Returns a function that sorts cluster ids for a routing key, the owner first. No two are level, and the one that the routing key names
- * leads.
+ * Returns a function that sorts cluster ids for a routing key, the owner first. There are no ties, and a cluster that the routing key names
+ * comes first.
  */
 export function orderOf(routingKey: string | HashedRoutingKey, weights: Weights): (oneId: number, otherId: number) => number {
   const { hash, namedCluster: named } = hashed(routingKey);

@@ -1,7 +1,13 @@
-/** Queues of runs. `engine/jobs/limits/README.md` explains them. */
+/**
+ * The names of queues. A queue is a named group of runs (enqueued jobs), of any job types, that share a limit on concurrency or rate and
+ * can be suspended together. `engine/jobs/limits/README.md` has the details.
+ */
 import { QUEUE_LENGTH_MAX } from './gen/bounds.ts';
 
-/** The limit and the suspension of a queue are those of a job type with this prefix. So they reach all partitions and clusters. */
+/**
+ * The limit and the suspension of a queue are stored as those of a job type whose name is this prefix and the queue's name. So they reach
+ * all partitions and clusters by the same mechanism.
+ */
 export const QUEUE_PREFIX = 'millrace:queue:';
 
 /** Why a run cannot be in this queue; undefined if it can, or names none. */

@@ -9,7 +9,7 @@ export interface SharedLimit {
   readonly totalMax: number;
 }
 
-/** The most that all tenants may have together, if one of them wants to have `own`. */
+/** The limit on the total of all tenants that applies to a tenant who wants to use `own` in all. */
 export function maxFor({ sharedMax, tenantShare, totalMax }: SharedLimit, own: number): number {
   return own <= tenantShare ? totalMax : sharedMax;
 }

@@ -1,4 +1,4 @@
-/** The backoff that a job keeps, so that it holds for every worker. */
+/** Validates the retry backoff that is stored with a job, and so applies whichever worker reports the failure. */
 
 /** The wait after a failure doubles from `fromMs` to `toMs`. */
 export interface StoredBackoff {

@@ -1,10 +1,13 @@
 /**
- * What one value type is: its number, its intents and its fields. Types, codec, JSON and docs table
- * derive from this.
+ * Declares a value type: one kind of log record, such as JOB, with its number, its intents (such as COMPLETE and COMPLETED) and its fields.
+ * The TypeScript types, the binary codec, the JSON form and the table in the docs all derive from the declaration.
  */
 import { type Field, type FieldsValue, type ShapeValues, shape } from './field.ts';
 
-/** The first feature levels of a value type and of its intents; see `levels.ts`. Both default to 0. */
+/**
+ * The feature level (the cluster's version of the stored formats, see `levels.ts`) from which a value type, and each of its intents, may be
+ * written. Both default to 0.
+ */
 export interface ValueTypeLevels {
   readonly level?: number | undefined;
   readonly intentLevels?: Readonly<Record<string, number | undefined>> | undefined;

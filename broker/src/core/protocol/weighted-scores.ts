@@ -1,14 +1,15 @@
 /**
- * Weighted rendezvous hashing (Schindelhauer and Schomaker, 2005): the highest `weight / -log(score)` wins. `Math.log` may differ
- * between machines, so all is counted in whole numbers below 2^53. It must never change, like the hash.
+ * Compares clusters for weighted rendezvous hashing (Schindelhauer and Schomaker, 2005), which divides routing keys among the clusters of a
+ * fleet. Each cluster has a hash score for the key, and the highest `weight / -log(score)` wins. All machines must agree, and `Math.log`
+ * may differ between them, so the arithmetic uses only whole numbers below 2^53. For the same reason it must never change.
  */
 
-/** By cluster id. A cluster beyond its end has {@link DEFAULT_WEIGHT}, so an empty list means equal weights. */
+/** Weights by cluster id. A cluster beyond the end of the list has {@link DEFAULT_WEIGHT}, so an empty list means equal weights. */
 export type Weights = readonly number[];
 
 export const DEFAULT_WEIGHT = 100;
 
-/** Binary digits of a logarithm behind the point, and of the number that it is taken of. */
+/** The precision of the fixed-point logarithm: the fractional bits of the result, and the bits of the argument that are used. */
 const FRACTION_BITS = 20;
 const MANTISSA_BITS = 26;
 

@@ -12,7 +12,7 @@ export const BATCH_OPERATION_TYPES = [
   'DELETE_PROCESS_INSTANCE',
   'SUSPEND_PROCESS_INSTANCE',
   'RESUME_PROCESS_INSTANCE',
-  // Ours: to another cluster.
+  // Not in Camunda's API: moves the instance to another cluster.
   'MOVE_PROCESS_INSTANCE',
 ] as const;
 export type BatchOperationType = (typeof BATCH_OPERATION_TYPES)[number];
@@ -21,9 +21,12 @@ export type BatchOperationType = (typeof BATCH_OPERATION_TYPES)[number];
 export const BATCH_OPERATION_STATES = ['CREATED', 'ACTIVE', 'SUSPENDED', 'CANCELED', 'COMPLETED'] as const;
 export type BatchOperationState = (typeof BATCH_OPERATION_STATES)[number];
 
-/** Most items for one key. The keys of their rows, in state and history, are derived from it. */
+/**
+ * The number of items that one operation key covers. The keys of the items' rows, in the state and the history, are derived from that key,
+ * so a larger operation reserves further keys.
+ */
 export const BATCH_ITEMS_MAX = 100_000;
-/** Most items from that level on. All must be written within the ten minutes that an operation has to begin. */
+/** The most items of one operation, with reserved keys. All must be added within the ten minutes that an operation has to begin. */
 export const LARGE_BATCH_ITEMS_MAX = 10_000_000;
 
 /** The keys that an operation with so many items needs behind its own. */
@@ -32,14 +35,14 @@ export function keysToReserve(itemCount: number): number {
 }
 
 /**
- * BATCH_OPERATION: one action with a fixed list of items. The engine only writes it down. The broker
- * that leads the deployment partition gives the commands for the items, one by one, and notes here
- * what became of them. The value type is ours; Zeebe has several for it.
+ * BATCH_OPERATION: one action with a fixed list of items. The engine only writes it down. The broker that leads the deployment partition
+ * gives the commands for the items, one by one, and notes here what became of them. The value type is specific to Millrace; Zeebe has
+ * several for this purpose.
  *
- * `plan`: what belongs to the type, as JSON. `bpmnProcessId`, `tenantId`: those of all items; empty if
- * there are several. `error`: why an item failed; empty for one that is done. `jobKey`: the job of an
- * incident that needs new tries first. The two counts are those of the items that are done. In a
- * snapshot, CREATED has them, and all other items.
+ * `plan`: the parameters of the operation type, as JSON. `bpmnProcessId`, `tenantId`: those of all items; empty if there are several.
+ * `error`: why an item failed; empty for one that is done. `jobKey`: the job of an incident that needs new retries first. `place`: the
+ * index of an item. `completedCount` and `failedCount` count the finished items. A CREATED record that is made from a snapshot has these
+ * counts, and lists the unfinished items.
  */
 export const batchOperation = valueType({
   number: 203,

@@ -72,8 +72,8 @@ const resourceMetadata = metadata({
 });
 
 /**
- * DEPLOYMENT: a set of resources put into the cluster in one step. `warnings` is ours: what the
- * resources ask for and will not get. So is `onlyChanged`: unchanged files keep their versions.
+ * DEPLOYMENT: a set of resources put into the cluster in one step. Two fields are not in Zeebe. `warnings` lists what the resources use and
+ * the broker will ignore. With `onlyChanged`, unchanged files keep their versions.
  */
 export const deployment = valueType({
   number: 4,

@@ -1,4 +1,13 @@
-/** Records of a cluster in a fleet: the list of clusters, and the definitions that the home sends. */
+/**
+ * Declares the records by which a cluster takes part in a fleet: several clusters that share their deployments and a list of clusters.
+ *
+ * - The *home* is the one cluster that changes the list, takes deployments and fires timer start events. If it fails, an operator can
+ *   *force* another cluster to be the home.
+ * - Each routing key (such as a business id or a correlation key) has one *owner* among the active clusters. See `routing-key-owner.ts`.
+ * - The *places* of a correlation key are the clusters in which its messages and subscriptions meet: those that rank first for the key. A
+ *   cluster's *strays* are the keys for which it still has data although it is no longer their place. See `message-places.ts`.
+ * - A cluster's *timeline* changes when it is restored from its archive (its continuous backup), or replaced by its standby.
+ */
 
 import { bytes, definitionKey, enumValue, flag, int, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
@@ -8,7 +17,7 @@ import { suspensionFields } from './suspension.ts';
 /** When all clusters have this feature level, the list says which of them have an archive. */
 export const ARCHIVE_MARK_LEVEL = 6;
 
-/** See `ClusterEntry` in `fleet.proto`. */
+/** One cluster in the list. `ClusterEntry` in `fleet.proto` explains the fields up to `heldHashes`. */
 export const clusterEntry = shape({
   id: int(),
   identity: text(),
@@ -23,25 +32,31 @@ export const clusterEntry = shape({
   joinedAt: int(),
   formerSets: list(int()),
   heldHashes: list(int()),
-  /** See `message-places.ts`, as for the next ones. Elements subscribe in the cluster for the keys of which it is a place among these. */
+  /**
+   * The clusters against which this one is ranked, one bit for each id. Elements subscribe here for the keys of which it is a place among
+   * them.
+   */
   rivals: since(3, int()),
-  /** Rivals that it has lost. Elements may not have subscribed for its new keys yet, so it takes no messages with them. */
+  /**
+   * Rivals that have left, which makes it a place of further keys. It takes no messages with those keys until elements have subscribed for
+   * them.
+   */
   formerRivals: since(3, int()),
-  /** Elements also subscribe for the keys with these hashes. */
+  /** The hashes of its strays. Elements also subscribe here for those keys. */
   strayHashes: since(3, list(int())),
   /** It may have strays that neither the rivals nor the hashes cover. */
   isUnsearched: since(3, flag()),
   /** The version of the list in which it has last got further keys. */
   placedAt: since(3, int()),
-  /** The weights that each of the `formerSets` had. Those beyond its end were equal. */
+  /** The weights that belong to each of `formerSets`, the owners of earlier times. A set without an entry here had equal weights. */
   formerWeights: since(3, list(list(int()))),
-  /** Elements also subscribe for the keys of which it is a place by these, until it has looked for its strays. */
+  /** Earlier weights. Until it has searched for its strays, elements also subscribe here for the keys of which it was a place by them. */
   strayWeights: since(3, list(list(int()))),
   /** It has had an archive, from which a standby or a restore can bring its ids back. */
   hasArchive: since(ARCHIVE_MARK_LEVEL, flag()),
 });
 
-/** See `ClusterList` in `fleet.proto`. */
+/** The list of clusters. `ClusterList` in `fleet.proto` explains the fields up to `clusters`. */
 export const clusterList = shape({
   fleetId: text(),
   epoch: int(1),
@@ -51,18 +66,20 @@ export const clusterList = shape({
   keyClusterId: int(),
   era: int(1),
   clusters: list(clusterEntry),
-  /** All clusters have the feature level for `message-places.ts`. */
+  /** All clusters are new enough to use places. Otherwise every cluster is a place of every key. */
   hasPlaces: since(3, flag()),
   /** The weights by which clusters own routing keys and are places. See `weighted-scores.ts`. Empty without places. */
   ownerWeights: since(3, list(int())),
-  /** They become the `ownerWeights` when elements have subscribed by them, too. */
+  /** Pending weights. They become the `ownerWeights` once elements have also subscribed in the places that follow from them. */
   nextWeights: since(3, list(int())),
 });
 
 /**
- * What a home needs from the one before it. `firstKey`: definitions below it are older than the last forced home.
- * `timers`: the open timer start events, while `hasTimers` says that the new home has not taken them yet.
- * `deletedVersions`: processes whose highest version was deleted, so that its number is not used again.
+ * What a new home takes over from the previous one.
+ *
+ * - `firstKey`: definitions with lower keys were deployed before a home was last forced.
+ * - `timers`: the open timer start events. `hasTimers` is true until the new home has created them.
+ * - `deletedVersions`: processes whose highest version was deleted, so that its number is not used again.
  */
 const succession = shape({
   firstKey: int(),
@@ -71,27 +88,29 @@ const succession = shape({
   deletedVersions: list(shape({ name: text(), highest: int() })),
 });
 
-/** The latest version of a process, with its open timer start events. The others have fired for the last time. */
+/** The latest version of a process, with its open timer start events. Its other timer start events have fired for the last time. */
 const scheduledProcess = shape({
   processDefinitionKey: definitionKey(),
   timers: list(shape({ targetElementId: text(), dueDate: int(), repetitions: int() })),
 });
 
 /**
- * FLEET: what a partition knows of its fleet. CHANGED has all of it: `list` and `succession`, which the home decides;
- * the `identity` and `timeline` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one
- * that it has received (`knownRevision`); and whether it takes no creates until it has that one (`isBehind`).
+ * FLEET: what a partition knows of its fleet. CHANGED has all of it: `list` and `succession`, which the home decides; the `identity` and
+ * `timeline` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one that it has received
+ * (`knownRevision`); and whether it takes no creates until it has that one (`isBehind`).
  *
- * - JOIN makes a cluster a member, if its definitions still have the `digest`. The keys of all its partitions then go on
- *   above `keyFloor`. ADOPT brings it a newer list.
+ * - JOIN makes a cluster a member, if its definitions still have the `digest`. The keys of all its partitions then go on above `keyFloor`.
+ *   ADOPT brings it a newer list.
  * - ADD, WEIGH, DRAIN, ACTIVATE, LOSE and REMOVE are what operators ask the home about `cluster`. FORCE goes to the new home.
  * - RELOCATE tells the home of the promoted standby of `cluster`, which has lost nothing since the `timeline`.
- * - UPDATE, PROMOTE, SETTLE, PLACE and HAND_OVER are what the home does by itself when the other clusters are ready for it.
- *   These and REMOVE name the `listVersion` for which that was seen. The `list` of PLACE has `hasPlaces`, the `ownerWeights`
- *   and the entries that change.
- * - RELEASE answers the deployments up to `revision`. DISTRIBUTE brings a change to the other partitions.
- * - SCHEDULE brings another cluster the `schedule` of the home. FORCE has the furthest one that the caller has found.
- * - MOVES_RELEASED names the `releasedMoves` of a partition by their wire keys. REMOVE hands those of its cluster to the home.
+ * - UPDATE, PROMOTE, SETTLE, PLACE and HAND_OVER are changes of the list that the home makes by itself once the other clusters report that
+ *   they are ready. These and REMOVE name the `listVersion` that the reports were about. The `list` of PLACE has `hasPlaces`, the
+ *   `ownerWeights` and the entries that change.
+ * - RELEASE sends the waiting responses to the deployments up to `revision`. DISTRIBUTE brings a change to the other partitions.
+ * - SCHEDULE brings another cluster a copy of the home's timer start events (`schedule`). FORCE has the most recent copy that the caller
+ *   has found.
+ * - MOVES_RELEASED lists in `releasedMoves` the keys of instance moves that a partition has given up without the target's answer. REMOVE
+ *   hands those of its cluster to the home.
  * - KEEP_ZONE sets the `keptZone`, the time zone that the own cluster uses in place of that of its brokers.
  */
 export const fleet = valueType({
@@ -138,7 +157,10 @@ export const fleet = valueType({
     schedule: since(3, list(scheduledProcess)),
     releasedMoves: since(3, list(text())),
     keptZone: since(3, text()),
-    /** By cluster id: a pairing that has ended here, although the list of a forced home has it; or 0. */
+    /**
+     * By cluster id: a pairing (the list version since which both clusters are members) that has ended here, although a forced home still
+     * has it in its list; or 0.
+     */
     endedPairings: since(3, list(int())),
   },
 });

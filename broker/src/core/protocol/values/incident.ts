@@ -35,10 +35,12 @@ const gatewayCondition = shape({
 export type GatewayCondition = typeof gatewayCondition.initial;
 
 /**
- * INCIDENT: a step that cannot go on without a person. The three paths lead from the process
- * instance that nobody called to the element, one entry for each process instance on the way: the
- * keys of the element instances inside each other, its definition, and (but for the last) the place
- * of the call activity among those of its process in the order of their ids, from 0.
+ * INCIDENT: an element that cannot go on without a person. The three paths describe the chain of calls from the root process instance down
+ * to the element, with one entry for each process instance:
+ *
+ * - `elementInstancePath`: the keys of its nested element instances, the outermost first.
+ * - `processDefinitionPath`: the key of its definition.
+ * - `callingElementPath` (no entry for the last instance): the index of the call activity among those of its process, sorted by id, from 0.
  */
 export const incident = valueType({
   number: 6,

@@ -1,4 +1,10 @@
-/** Records of process instances that move to another partition. The README of the engine explains the protocol. */
+/**
+ * Declares the records of a move, which takes a running process instance to another partition or cluster, where it gets new keys.
+ *
+ * The source partition *seals* (freezes) the instance and sends its rows of state with IMPORT. The target writes ARRIVED or DECLINED, and
+ * reports that with CONCLUDE. The source then drops the rows (MOVED) or restores them (REFUSED). The move is *settled* when no message
+ * subscription points to the source any more. "Moving an instance" in the engine's README has the full protocol.
+ */
 import { definitionKey, enumValue, type Field, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { instanceRows, keyPair, type NewerRows } from './instance-rows.ts';
@@ -14,7 +20,7 @@ const newerRows: Field<NewerRows> = instanceRows;
  * - BANNED: the engine has failed at it.
  * - AWAITED: its creator may wait for its result.
  * - SIGNAL: it waits for a signal, and `allowsSignals` is not set.
- * - HOLDS_ID: its business id or start lock belongs to another place than the target.
+ * - HOLDS_ID: its business id, or the correlation key of the message that started it, belongs to a partition other than the target.
  * - TOO_LARGE: it has too many bytes, or too deep a chain of calls.
  * - NO_TARGET: the target does not exist, or takes no instances.
  * - NO_DEFINITION: the target lacks one of its process definitions.
@@ -74,9 +80,9 @@ export const instanceMove = valueType({
     processInstanceKey: key(),
     bpmnProcessId: text(),
     tenantId: text('<default>'),
-    /** Of the target. In a command, -1 is any other active cluster. */
+    /** The target's cluster. In a command, -1 means any other active cluster. */
     clusterId: int(-1),
-    /** Of the target, within its cluster. In a command, 0 is any. */
+    /** The target's partition, within its cluster. In a command, 0 means any. */
     partitionId: int(),
     /** The instance moves although it may miss a signal that is broadcast meanwhile, or get it twice. */
     allowsSignals: flag(),
@@ -88,16 +94,16 @@ export const instanceMove = valueType({
     otherKey: remoteKey(),
     /** The root and the instances that it has called. */
     instanceKeys: list(key()),
-    /** Element instances, jobs, user tasks, incidents and message subscriptions. */
+    /** The old and new keys of element instances, jobs, user tasks, incidents and message subscriptions. */
     keys: list(keyPair),
-    /** From SEALED to MOVED, in milliseconds. */
+    /** How long the instance was frozen, from SEALED to MOVED, in milliseconds. */
     frozenMs: int(),
     rows: instanceRows,
     /** The size of the rows in their binary form. */
     bytes: int(),
     /** Names the move between the two partitions. */
     moveKey: remoteKey(),
-    /** The source has settled all its moves to this target with a lower counter. */
+    /** The source has settled all its moves to this target whose keys are below this one, so the target can forget them. */
     firstUnsettled: int(),
     /** Of CONTINUE: how often the move had been postponed when the command became due. */
     attempt: int(),
@@ -110,11 +116,12 @@ export const instanceMove = valueType({
       definitions: list(shape({ key: definitionKey(), checksum: text() })),
       suspensions: list(text()),
     }),
-    /** Leases that were given back at the source after SEALED. CONCLUDE repeats those that the target has got. */
+    /** Jobs whose leases were given back at the source after SEALED. CONCLUDE lists those that the target has learned of. */
     returnedJobs: list(shape({ key: key(), deadline: int() })),
     /**
-     * Of IMPORT to another cluster, in place of `rows`: the level that the target needs to read them. An older build would misread
-     * them there, but skips the end of a record. It then finds no rows, and refuses the instance.
+     * An IMPORT to another cluster has its rows in one of these fields instead of `rows`: the one for the feature level that is needed to
+     * read them. An older build would misread newer rows in `rows`, but it skips unknown fields at the end of a record. It then finds no
+     * rows, and refuses the instance.
      */
     rowsOfLevel3: since(3, newerRows),
     rowsOfLevel4: since(4, newerRows),
@@ -124,9 +131,10 @@ export const instanceMove = valueType({
 });
 
 /**
- * KEY_LOOKUP: asks a partition what has become of the first of `keys`. LOCATED is only an answer, in which the keys of that
- * instance are replaced. It runs HERE, is FROZEN here, or has LEFT for the partition of the new keys.
- * LIST asks for the instances that are frozen, or have left in the last `withinMs`. Its LOCATED has their former keys.
+ * KEY_LOOKUP: asks a partition what has become of the first of `keys`. The response LOCATED is not written to the log, and has the current
+ * keys in place of those that belong to the same instance. `place` says whether the instance runs HERE, is FROZEN here, or has LEFT for the
+ * partition of the new keys. LIST asks for the instances that are frozen, or have left in the last `withinMs`. Its LOCATED has their former
+ * keys.
  */
 export const keyLookup = valueType({
   number: 246,

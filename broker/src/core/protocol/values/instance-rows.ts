@@ -1,6 +1,7 @@
 /**
- * The rows of a root instance and of all that it has called, as they travel in a move. The target gives a new number to
- * every field of the kind `key`. The tables of `core/engine/state/` explain the members.
+ * The format in which a running process instance moves to another partition: the rows of state of a root instance and of all instances that
+ * it has called. The target gives a new number to every field of the kind `key`. Each list mirrors a table in `core/engine/state/`, where
+ * its members are explained.
  */
 import {
   definitionKey,
@@ -50,7 +51,7 @@ const element = shape({
   listenersDone: int(),
   interruptedBy: text(),
   loopCounter: int(),
-  /** One entry or none. */
+  /** The counters of a multi-instance body. The list stands for an optional value: it has one entry or none. */
   loop: list(shape({ completed: int(), terminated: int(), size: int() })),
   fulfilled: flag(),
   callDepth: int(),
@@ -90,14 +91,17 @@ export const instanceRows = shape({
   formerKeys: list(shape({ key: key(), pairs: list(keyPair), leased: list(key()) })),
   journalEntries: since(3, list(shape({ key: key(), value: journalEntry.codec }))),
   journalCalls: since(3, list(shape({ key: key(), entryKey: key() }))),
-  /** The schedule whose last run the root is. It can also move without any instance. */
+  /** The schedule whose last run is the root instance, if there is one. A schedule can also move alone, without any instance. */
   schedules: since(3, list(shape({ key: key(), value: scheduleValue }))),
   outputs: since(5, list(shape({ key: key(), head: outputHead, items: list(outputItem) }))),
 });
 
 export type InstanceRows = FieldValue<typeof instanceRows>;
 
-/** Declarations name an interface. They would spell out each copy of the shape, which exceeds a limit of the compiler. */
+/**
+ * The same type as an interface. Declaration files refer to an interface by name, but spell out each use of a type alias, which would
+ * exceed a limit of the compiler.
+ */
 export interface NewerRows extends InstanceRows {}
 
 /** Whether a move has nothing in it. */

@@ -7,8 +7,9 @@ import { scopes } from './schedule.ts';
 export const WATCH_MS = 5 * 60_000;
 
 /**
- * INSTANCE_WATCH: WATCH is answered with NOTICED as soon as the instance of its key does not run here, or has an incident.
- * GET is answered with NOTICED at once. The answers are not written, and the commands only if the leader cannot answer from its memory.
+ * INSTANCE_WATCH: WATCH is a long poll on the instance with the record's key. It is answered with NOTICED as soon as that instance no
+ * longer runs on this partition, or has an incident. GET is answered with NOTICED at once. Answers are never written to the log, and the
+ * commands only if the leader cannot answer from its memory.
  */
 export const instanceWatch = valueType({
   number: 210,
@@ -18,7 +19,10 @@ export const instanceWatch = valueType({
   fields: {
     /** Of GET: what the caller may see. Empty: everything. */
     scopes: since(4, scopes),
-    /** Of the answer to GET. UNKNOWN: it is no run, has an incident, has ended otherwise or earlier, is paged out, or is hidden. */
+    /**
+     * Of the answer to GET. UNKNOWN: the leader cannot tell from its memory. The instance is not an enqueued job, has an incident, has
+     * ended without completing or too long ago, is only on disk, or is outside the caller's `scopes`.
+     */
     outcome: since(4, enumValue(['UNKNOWN', 'RUNNING', 'COMPLETED'], 'UNKNOWN')),
     result: since(4, text()),
   },

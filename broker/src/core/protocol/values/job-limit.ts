@@ -1,4 +1,11 @@
-/** Records of limits for a job type: the limit, the keys of its jobs, and the permits that partitions borrow. */
+/**
+ * Declares the records that enforce a concurrency or rate limit on a job type across all partitions.
+ *
+ * Partition 1, the *lender*, lends *permits* to the other partitions. A permit allows one activation: it is one *slot* of the concurrency
+ * and one *start* of the rate. A limit can count separately for each value of an expression over a job's variables. That value is the job's
+ * limit key, and the jobs with the same one form a *bucket*. To save messages, each partition may have a *reserve*: slots of every bucket
+ * that it uses without asking. `engine/jobs/limits/README.md` has the protocol.
+ */
 import { type FieldValue, flag, int, key, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
@@ -24,10 +31,10 @@ export const limitFields = {
  * JOB_LIMIT: how many jobs of a type may run, and how fast they may start.
  *
  * - `revision` is new with each change. Permits count only for the revision that they were lent in.
- * - `keyRevision` is the revision since which `by` is the same. So long, jobs keep their keys.
+ * - `keyRevision` is the revision since which `by` is the same. Jobs keep their limit keys while it stays.
  * - `awaited`: the partitions that have not told the lender yet which jobs run there.
  * - `reserve`: slots of every bucket that each of the first `partitionCount` partitions has without asking. 0 while one is awaited.
- * - `keepsRate`: at the lender, the starts of the revision before still count.
+ * - `keepsRate`: at the lender, the starts under the previous revision still count toward the rate.
  * - `isDivided`: the clusters of a fleet share it. Then `whole` is what was set, and the other fields are this cluster's share.
  * - `isPerCluster`: of SET, that it is not to be divided.
  */
@@ -71,13 +78,15 @@ const note = shape({
   starts: int(),
   /** To the lender: so many permits are wanted from now on. */
   wanted: int(),
-  /** To the lender: the partition works with this revision, and has reported all its running jobs. From the lender: all have. */
+  /**
+   * To the lender: the partition has adopted this revision, and has reported all its running jobs. From the lender: all partitions have.
+   */
   isAdoption: flag(),
   /** From the lender: new permits. Each is a slot of the concurrency and a start of the rate. */
   granted: int(),
-  /** From the lender: another partition waits for the slots. */
+  /** From the lender: give the slots back, because another partition waits for them. */
   isRecalled: flag(),
-  /** From the lender: as in the pool. */
+  /** From the lender: the reserves of this bucket are lent like its other slots, so the partition has no reserve of it. */
   isPooled: flag(),
 });
 export type PermitNote = FieldValue<typeof note>;
@@ -85,14 +94,14 @@ export type PermitNote = FieldValue<typeof note>;
 /** What a partition has borrowed for one bucket. */
 const holding = shape({
   bucket: text(),
-  /** With those of running jobs. */
+  /** The borrowed slots, including those that running jobs use. */
   slots: int(),
   starts: int(),
   /** Permits that were asked for and have not come. */
   wanted: int(),
   isRecalled: flag(),
   grantedAtMs: int(),
-  /** Whether a job was activated since then. */
+  /** Whether a job was activated since `grantedAtMs`. */
   isUsed: flag(),
   /** The slots are those of jobs that ran before the limit. They may be more than it allows, so no other job gets them. */
   isClaimed: flag(),
@@ -104,7 +113,7 @@ export type Holding = FieldValue<typeof holding>;
 /** What the lender knows of one bucket. */
 const pool = shape({
   bucket: text(),
-  /** In the order in which they are served. */
+  /** What each partition has and wants, in the order in which the partitions are served. */
   shares: list(shape({ partitionId: int(), slots: int(), wanted: int(), isRecalled: flag() })),
   /** The theoretical arrival time of the generic cell rate algorithm, in microseconds since 1970. */
   arrivalUs: int(),
@@ -116,8 +125,8 @@ export type Pool = FieldValue<typeof pool>;
 /**
  * JOB_PERMIT: partitions borrow the right to activate jobs from the lender.
  *
- * - EXCHANGE brings the message `sequence` of partition `partitionId`, and says that this one has all messages up to
- *   `acknowledged`. With the sequence 0 it says only that. `isRepeat` asks for such an answer.
+ * - EXCHANGE carries the message number `sequence` from the partition `partitionId`, and confirms that the sender has received all messages
+ *   up to `acknowledged`. With the sequence 0 it is only an acknowledgement. `isRepeat` asks for one.
  * - SETTLE is due when permits can be lent or must be given back.
  */
 export const jobPermit = valueType({
@@ -148,7 +157,10 @@ const use = shape({
 });
 export type LimitUse = FieldValue<typeof use>;
 
-/** JOB_LIMIT_USE: asks a partition for its limits and their use. With a `type`: for that one, with its busiest keys. INSPECTED is only an answer. */
+/**
+ * JOB_LIMIT_USE: asks a partition for its limits and their use. With a `type`: for that one, with its busiest keys. The response INSPECTED
+ * is not written to the log.
+ */
 export const jobLimitUse = valueType({
   number: 234,
   level: 2,

@@ -27,7 +27,10 @@ export const jobProgress = valueType({
     processInstanceKey: key(),
     processDefinitionKey: definitionKey(),
     tenantId: text('<default>'),
-    /** How many lines of this lease precede the dropped ones, which precede `lines`. -1: the worker does not count them. */
+    /**
+     * How many log lines the handler has written under this lease before this report's `droppedLines`, which come before its `lines`. It
+     * lets a repeated report be recognized. -1: the worker does not count lines.
+     */
     offset: since(NUMBERED_LINES_LEVEL, int(-1)),
   },
 });

@@ -1,4 +1,9 @@
-/** Records of work: jobs for workers, and user tasks for people. */
+/**
+ * Declares the records of work: jobs for workers, and user tasks for people.
+ *
+ * A *run* is an enqueued job. A job's *journal* has the results of its handler's durable steps, and a job is *parked* while its handler
+ * sleeps or waits without a worker. An attempt is *fenced* if it has a lease token by which late outcomes of earlier attempts are refused.
+ */
 import {
   definitionKey,
   documentText,
@@ -55,10 +60,16 @@ const jobResult = shape({
   isCancelRemainingInstances: flag(),
 });
 
-/** In the state, a job that has moved or continues a failed run has its first key in this header. Fenced attempts get the whole id in it. */
+/**
+ * The header for a job's id (its idempotency key). In the state, only a job whose key has changed has it, after a move or the retry of a
+ * failed run, and the value is its first key. Workers with fenced attempts get the complete id in it.
+ */
 export const JOB_ID_HEADER = 'millrace:jobId';
 
-/** Ends the lease token of an outcome whose attempt has ended inside a step. Zeebe's FailJob, which all workers may use, has no field for that. */
+/**
+ * A worker appends this to the lease token of an outcome if the attempt has ended in the middle of a durable step. Zeebe's FailJob, which
+ * all workers may use, has no field for that.
+ */
 export const CUT_OFF_SUFFIX = '+interrupted';
 
 /** From this feature level, an activation names its gateway. */
@@ -91,11 +102,14 @@ export const jobFields = {
   priority: int(0),
   tags: list(text()),
   result: jobResult,
-  /** Names the last activation, if its worker asked for that. */
+  /** The token that identifies the last activation, if its worker asked for one. */
   leaseToken: since(2, text()),
   /** Of FAIL and FAILED: where the handler failed. The state does not keep it. */
   stackTrace: since(2, errorText()),
-  /** From the rules of the last activation: so many lost leases raise an incident. 0: this lease does not count. -1: no rules. */
+  /**
+   * Set by the worker at the last activation: so many lost leases in a row raise an incident. 0: this lease does not count. -1: the attempt
+   * is not fenced.
+   */
   lostLeasesMax: since(3, int(-1)),
   /** Leases in a row that have ended without an outcome. Of YIELD: 1 if the worker has vanished with the job. */
   lostLeases: since(3, int(0)),
@@ -106,12 +120,15 @@ export const jobFields = {
   backoffToMs: since(3, int(0)),
   /** How long its handler must have been idle before the worker parks it. */
   parkDelayMs: since(3, int(0)),
-  /** Of the job of a run. */
+  /** This field and the next are set only for the job of a run. */
   enqueuedAt: since(4, int(-1)),
   run: since(4, runOptions),
-  /** Workers in a row that could not continue its journal. */
+  /** How many workers in a row could not continue its journal. The pause before the next try grows with it. */
   handBacks: since(5, int()),
-  /** A step may have run that has no entry: since the last one ended, a lease was lost, or an attempt has ended inside a step, as a command says. */
+  /**
+   * A step may have run without being recorded in the journal: since the last recorded step, a lease was lost, or a worker has reported
+   * that its attempt ended in the middle of a step.
+   */
   wasCutOff: since(5, flag()),
   /** Of SAVE_CHECKPOINT: the variables belong to the step that runs. */
   inStep: since(5, flag()),
@@ -119,7 +136,10 @@ export const jobFields = {
   stepDueAt: since(5, int(-1)),
   /** The random part of its id; see `job-id.ts`. */
   idSalt: since(6, int()),
-  /** As in its last activation, until the lease is renewed. Only that gateway can tell whether the job has reached a worker. */
+  /**
+   * The gateway that passed on its last activation, until the lease is renewed. Only that gateway can tell whether the job has reached a
+   * worker.
+   */
   gateway: since(GATEWAY_LEVEL, int()),
 };
 
@@ -191,19 +211,19 @@ export const jobBatch = valueType({
     tenantIds: list(text()),
     fetchVariables: list(text()),
     withLease: since(2, flag()),
-    /** Of ACTIVATED with leases; see {@link leaseTokenOf}. */
+    /** Of ACTIVATED: the string from which {@link leaseTokenOf} makes each job's lease token. */
     leasePrefix: since(2, text()),
     /** With leases: an outcome without a token is accepted, too. */
     isTokenOptional: since(2, flag()),
-    /** 0 or more asks for fenced attempts; see the field of the job. */
+    /** 0 or more asks for fenced attempts, and becomes the `lostLeasesMax` of each activated job. */
     lostLeasesMax: since(3, int(-1)),
-    /** The latest edition whose journals the worker can serve. */
+    /** The newest journal format that the worker can replay. */
     journalEdition: since(5, int()),
-    /** A worker that can serve them has room, so the jobs that this one cannot take stay in their queue. */
+    /** Jobs whose journal format is too new for this worker stay in their queue, because a worker that can replay them has room. */
     leavesUnfit: since(5, flag()),
-    /** Of ACTIVATED: how many have stayed. */
+    /** Of ACTIVATED: how many jobs have stayed in their queue for that reason. */
     unfitCount: since(5, int()),
-    /** The number of the process that passes the jobs on to their worker. 0: unknown. */
+    /** The number that identifies the gateway which passes the jobs on to their worker. 0: unknown. */
     gateway: since(GATEWAY_LEVEL, int()),
   },
 });
@@ -218,7 +238,7 @@ export const jobGiveBack = valueType({
   intents: { COUNTED: 0 },
   fields: {
     jobKey: key(),
-    /** Since the job has last used an attempt or was parked. */
+    /** How often the job was given back since it has last used an attempt or was parked. */
     count: int(),
     /** The job waits as if it had the key of this record, and so behind all that exist. */
     goesLast: flag(),
@@ -257,8 +277,8 @@ export function leaseTokenOf(
 }
 
 /**
- * USER_TASK: work of a person, kept by the broker (the native kind of user task). `variableSemantics` is ours: how
- * variables are written that wait for the listeners of an update.
+ * USER_TASK: work of a person, kept by the broker (the native kind of user task). `variableSemantics` is not in Zeebe: it says into which
+ * scopes the variables of an update are written once the task's listeners have run.
  */
 export const userTask = valueType({
   number: 37,

@@ -1,4 +1,10 @@
-/** Records of journals: the durable steps of a job's handler. */
+/**
+ * Declares the records of journals. A job's journal records the durable steps, sleeps, waits and calls of its handler, one *entry* for
+ * each, so that a replay of the handler gets their results without repeating them. An entry is *open* until it has its result, and then
+ * *settled*. A job is *parked*, without a worker, while its handler only waits for open entries. A *run* is an enqueued job.
+ *
+ * "Journals" in the engine's README and `journal.proto` have the details.
+ */
 import { enumValue, errorText, type FieldValue, flag, int, key, list, longText, shape, since, text } from '../field.ts';
 import { entryValue } from '../packed-failures.ts';
 import { valueType } from '../value-type.ts';
@@ -8,8 +14,14 @@ import { jobOptions } from './job-options.ts';
 export const ENTRY_KINDS = ['STEP', 'SLEEP', 'WAIT', 'CALL'] as const;
 
 /**
- * What an entry is beyond its kind. UNDO announces steps that are UNDOABLE, and UNDOING says that their run ends. RESTART, UNDONE and
- * CUT_OFF are never stored. Those from MESSAGE on are stored like entries, but are no part of the journal: see "Journals" in the engine's README.
+ * The subtype of an entry.
+ *
+ * - RECEIVE waits for a message in the run's mailbox. FAN_OUT calls one child job for each of many inputs.
+ * - UNDO announces that UNDOABLE steps follow, which are compensated if the run fails or is canceled. UNDOING says that this has begun.
+ * - RESTART (begin the run anew), UNDONE (all is compensated) and CUT_OFF (a step was interrupted) occur only in commands, and are never
+ *   stored.
+ * - The forms from MESSAGE on are stored like entries, but no handler replays them: unread messages, the INPUTS and each CHILD of a
+ *   fan-out, and the engine's own bookkeeping (`engine/journal/marks.ts`).
  */
 const ENTRY_FORMS = [
   'PLAIN',
@@ -37,16 +49,21 @@ export const form = since(
   enumValue(ENTRY_FORMS, 'PLAIN', { EDITION: 5, STARTED: 5, FAILED: 5, KEPT_CHILD: 5, ENDING_CHILD: 5, CUT_OFF: 5, CHECKPOINT: 5 }),
 );
 
-/** The failure of an entry that has lost a race. */
+/**
+ * The failure type of an entry that has lost a race: the handler waited for the first of several entries, and another one settled first.
+ */
 export const LOST = 'Lost';
 /** The value of a failed step that gets another try. */
 export const RETRIED = '{"retried":true}';
 
-/** `Race` of `journal.proto`. */
+/** `races`: the names of the races that an entry is in, the outermost first. `decidesRace`: it wins the last of them when it settles. */
 const raceFields = { races: since(5, list(text())), decidesRace: since(5, flag()) };
 const stepRefs = list(shape({ name: text(), occurrence: int(1) }));
 
-/** `journal.proto` explains the fields. The `total` of INPUTS is their own number. */
+/**
+ * What a fan-out starts: `total` children, at most `concurrency` at a time. `digest` is a checksum of all inputs. In an INPUTS row, `total`
+ * is the number of inputs in that row.
+ */
 export const fanOutPlan = shape({ total: int(), digest: int(), concurrency: int(), jobOptions, tags: list(text()) });
 
 /** What a worker says of an entry, and what it gets back. Kind, name and occurrence identify the entry in its journal. */
@@ -68,7 +85,7 @@ export const entryFields = {
 /** An entry that a retry takes over from the run that has ended. */
 export const keptEntry = shape({ ...entryFields, form });
 
-/** Tells the retry of a run that its job `wasCutOff`. */
+/** A pseudo-entry that tells the retry of a run that a step of the earlier run may have run without being recorded. */
 export const CUT_OFF = { kind: 'SLEEP', form: 'CUT_OFF', name: 'millrace:interrupted', occurrence: 0 } as const;
 
 /** Characters that the history keeps of each text of an entry, unless its run ends as failed. */
@@ -88,16 +105,19 @@ export const journalEntry = valueType({
     processInstanceKey: key(),
     elementInstanceKey: key(),
     tenantId: text('<default>'),
-    /** Its place among the settled entries, from 1. 0: it is open. -1: it is no part of the journal. */
+    /** Its position among the settled entries, from 1. 0: it is open. -1: it is no part of the journal. */
     order: int(0),
     startTime: int(-1),
     endTime: int(-1),
     ...entryFields,
     /** Of an open sleep or wait: when its time is over. */
     dueDate: int(-1),
-    /** Of an open call, and of an ENDING_CHILD. */
+    /** The called instance of an open call, or of an ENDING_CHILD: a canceled child that has not ended yet. */
     calledInstanceKey: key(),
-    /** Of a wait: how many entries had settled when it was opened. In format 2027, of any entry: how many its handler had been given. */
+    /**
+     * How many settled entries the handler had seen when it began this one. In old journals (format 0), only waits have it, and it counts
+     * the entries that had settled when the wait was opened.
+     */
     openedAfter: since(4, int(0)),
     form,
     /** Of an open receive. */
@@ -106,9 +126,15 @@ export const journalEntry = valueType({
     isOverdue: since(4, flag()),
     /** Of a receive: the key that its message had, and gets again if it is put back. */
     takenKey: since(4, key()),
-    /** JSON text that no worker gets. Of a MESSAGE: the input of `or_enqueue`. Of UNDOING: the variables of the error. */
+    /**
+     * JSON text that no worker gets. Of a MESSAGE: the input of the run to enqueue if this run completes without reading it. Of UNDOING:
+     * the variables of the error.
+     */
     keptValue: since(4, longText()),
-    /** Of a FAN_OUT, its INPUTS and each CHILD. The occurrence of the last two is the index of their first input. */
+    /**
+     * Identifies a fan-out within its job, in the FAN_OUT, its INPUTS and each CHILD. The `occurrence` of INPUTS and CHILD is the index of
+     * their first input.
+     */
     fanOutNumber: since(4, int()),
     fanOut: since(4, fanOutPlan),
     ...raceFields,
@@ -138,7 +164,7 @@ export const newEntry = shape({
   /** Of a call of a job. */
   tags: since(4, list(text())),
   timeoutMs: since(4, int(-1)),
-  /** Of a part of a fan-out. */
+  /** Of a fan-out, whose inputs may be sent in several parts. `offset` is the number of inputs in the earlier parts. */
   fanOut: since(4, fanOutPlan),
   offset: since(4, int()),
   inputs: since(4, list(longText())),
@@ -151,8 +177,10 @@ export const newEntry = shape({
 export type NewEntry = FieldValue<typeof newEntry>;
 
 /**
- * JOURNAL: a worker's WRITE, or its READ of outcomes, with the key of its job. WRITTEN is only the answer. END_STAY answers a WRITE
- * that was held. `journal.proto` explains the fields.
+ * JOURNAL: a worker's WRITE of entries, or its READ of a fan-out's outcomes, with the key of its job. The response WRITTEN is not written
+ * to the log. A worker can offer to keep a waiting handler for `stayMs`. The response to its WRITE is then delayed until an entry settles,
+ * or until END_STAY. `known` is the number of settled entries that the worker has. `handBack` says why its code cannot continue the
+ * journal.
  */
 export const journal = valueType({
   number: 213,
@@ -174,15 +202,18 @@ export const journal = valueType({
     stayMs: since(4, int()),
     /** Of END_STAY. */
     jobKey: since(4, key()),
-    /** Of READ, whose offset is `known`. */
+    /** Of READ: the fan-out to read. `known` is then the number of outcomes to skip. */
     fanOutNumber: since(4, int()),
     startedSteps: since(5, stepRefs),
     failedSteps: since(5, stepRefs),
     handBack: since(5, text()),
-    /** Of the answer. 0: the journal has none. -1: the feature level is too low for one. */
+    /**
+     * Of the answer: the journal's format. 0: it has none recorded, as in old journals. -1: the cluster's feature level is too low to
+     * record one.
+     */
     edition: since(5, int(-1)),
     abortedSteps: since(5, stepRefs),
-    /** With `handBack`, as in a job. */
+    /** With `handBack`: a step may have run without being recorded, because the attempt has ended in the middle of it. */
     wasCutOff: since(5, flag()),
   },
 });

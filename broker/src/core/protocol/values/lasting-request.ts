@@ -1,11 +1,17 @@
-/** Records about the request ids of enqueued jobs that their callers want to be remembered for long. */
+/**
+ * Declares the records of *lasting* request ids: those of enqueued jobs that a partition remembers for a day, and not only for minutes. The
+ * partition stores its first answer, so that a repeated request gets the same run instead of a second one.
+ */
 import { type FieldValue, flag, int, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** How long a lasting request id is remembered at least. Milliseconds. */
 export const LASTING_REQUEST_KEPT_MS = 24 * 3_600_000;
 
-/** The request id of a command for an id or a sequence ends with the number of its part, or with this if it is a lasting one. */
+/**
+ * When a job has an id or a sequence, the request id in its command ends with the job's number within the request. A lasting request id
+ * ends with this suffix instead.
+ */
 export const LASTING_PART = '\nlasting';
 
 /** The first answer to a request. It has only hashes of the caller's texts, so an erasure need not find it, and its size is fixed. */
@@ -13,13 +19,16 @@ export const firstAnswer = shape({
   digest: text(),
   tenantId: text('<default>'),
   atMs: int(),
-  /** Of the routing key of the request: see `messageHash` and `HashedRoutingKey`. */
+  /** Hashes of the request's routing key, by which the row follows that key to its partition (`messageHash`) and its cluster (`hashed`). */
   partitionHash: int(),
   routedBy: shape({ hash: int(), namedCluster: int(-1) }),
   runKey: remoteKey(),
   isRepeated: flag(),
   isStopped: flag(),
-  /** A hash of where the input has values of a codec, a colon, and a hash of the rest. Empty: unknown. */
+  /**
+   * Detects a request id that is reused with another input. It is two hashes, joined by a colon: one of the positions at which the input
+   * has values that a payload codec has encoded, and one of the rest of the input. Empty: unknown.
+   */
   inputDigest: since(6, text()),
 });
 

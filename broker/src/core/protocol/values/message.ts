@@ -1,4 +1,8 @@
-/** Records of messages and of the subscriptions that wait for them. */
+/**
+ * Declares the records of BPMN messages and of the subscriptions that wait for them. A message lives on the partition that its correlation
+ * key hashes to, which need not be that of the waiting instance. The records follow Zeebe's; "ours" marks what Millrace adds. A fleet is
+ * several clusters that share their deployments.
+ */
 
 import { bytes, definitionKey, documentText, flag, hintSince, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
@@ -6,18 +10,24 @@ import { claimFields } from './claim-fields.ts';
 import { firstAnswer } from './lasting-request.ts';
 import { idReservation } from './run-id.ts';
 
-/** The feature level from which a message without a time to live is buffered for the instances that are open. */
+/**
+ * From this feature level, a message without a time to live that finds no subscription is an *early message*: it is buffered for the
+ * instances that were already running when it was published.
+ */
 export const EARLY_LEVEL = 6;
-/** For how long, in milliseconds. */
+/** How long an early message is buffered, in milliseconds. */
 export const EARLY_MS = 3_600_000;
 
 /**
- * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the
- * intents from 100 on, `sourceKey` (a message that an element of another partition publishes here),
- * `requestId` (it can be repeated safely), `processIds` (a message that was buffered on another
- * partition before: these processes have had it), `firstUnacknowledged` (see SIGNAL), and
- * `askedPartitionId` (where an element's message was sent first; 0 for none). `onlyProcessId`: all other processes have
- * the message already, in another cluster (see FLEET_DELIVERY) or before a suspended instance returned it.
+ * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the intents from 100 on, and these fields:
+ *
+ * - `sourceKey`: the sender's key of a message that an element on another partition has thrown.
+ * - `firstUnacknowledged`: that sender has an acknowledgement for all its messages and signals with lower keys.
+ * - `askedPartitionId`: the partition to which a thrown message was sent first; 0 for none.
+ * - `requestId`: makes it safe to repeat the command.
+ * - `processIds`: the processes that have received the message while it was buffered on another partition.
+ * - `onlyProcessId`: only this process may still receive it. All others have had it, in another cluster or before a suspended instance
+ *   returned it to the buffer.
  */
 export const message = valueType({
   number: 10,
@@ -39,12 +49,15 @@ export const message = valueType({
     onlyProcessId: since(2, text()),
     /** Of an early message: until something takes it, it waits for the instances that were open at this time. In PUBLISH, 0 is now. */
     openAt: since(EARLY_LEVEL, int(-1)),
-    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    /** With `requestId`: a hash of the input, which detects a request id that is reused with another input. */
     inputDigest: hintSince(6, text()),
   },
 });
 
-/** As `onlyProcessId`: the message is on its way to another cluster, and stays only for its id. No process can have this id. */
+/**
+ * A value of `onlyProcessId` that no process id can be: the message is on its way to another cluster, and stays here only to keep its
+ * message id taken.
+ */
 export const LEAVING = '<leaving>';
 
 /** MESSAGE_BATCH: many expired messages and reservations of ids removed in one step. */
@@ -66,28 +79,31 @@ export const messageCorrelation = valueType({
     processInstanceKey: remoteKey(),
     requestId: text(),
     ...claimFields,
-    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    /** With `requestId`: a hash of the input, which detects a request id that is reused with another input. */
     inputDigest: hintSince(6, text()),
   },
 });
 
 /**
- * Of an instance that has moved: the keys that the subscription and its element had before. `formerElementKey` alone is the lowest key
- * that the element can have had in the lost seconds of its cluster. A field of its own would be refused by a cluster at level 2.
+ * For an instance that has moved to another partition: the keys that the subscription and its element had before. If only
+ * `formerElementKey` is set, the instance's cluster was restored, and it is the lowest key that the element can have had in the work that
+ * was lost. The field has this second use because a cluster at feature level 2 would refuse a new field.
  */
 const formerAddress = { formerKey: since(2, remoteKey()), formerElementKey: since(2, remoteKey()) };
 
 /**
- * MESSAGE_SUBSCRIPTION: an element that waits for a message, seen from the message's partition.
- * RETRY is ours: an offer without an answer is made again. Instance keys are remote: the waiting
- * instance may live on another partition. Ours are the last five members, too: `subscriptionKey`,
- * the process message subscription to which this one belongs; `firstUnacknowledged`, the oldest
- * subscription of that partition that this partition has not acknowledged (all before it are
- * closed; -1 on the instance's own partition, where nothing gets lost); `offer`, how many messages
- * it was offered; `revision`, how often the instance was migrated; and `askedPartitionId`, the partition
- * that the element asked first, if the correlation key belongs to another one since. `firstUnacknowledged`
- * is about that partition then. `pairing`: see LINKED_CLUSTER; 0 for an element of the same cluster.
- * `isShared`: other jobs of the type get the offered message, too. SHARE offers it to those from `elementInstanceKey` on.
+ * MESSAGE_SUBSCRIPTION: an element that waits for a message, seen from the message's partition. That partition *offers* a message to the
+ * instance's partition, which accepts or rejects it. Instance keys are remote, because the instance may live on another partition. Ours are
+ * RETRY, which repeats an unanswered offer, SHARE, and these fields:
+ *
+ * - `subscriptionKey`: the PROCESS_MESSAGE_SUBSCRIPTION that this one mirrors.
+ * - `firstUnacknowledged`: the oldest subscription of the instance's partition that this partition has not acknowledged; all before it are
+ *   closed. It is -1 if both are the same partition, because nothing can get lost then.
+ * - `offer`: how many messages were offered to it. `revision`: how often the instance was migrated.
+ * - `askedPartitionId`: the partition that the element asked first, if the correlation key has since moved to another one.
+ *   `firstUnacknowledged` then refers to that partition.
+ * - `pairing`: the version of the fleet's list since which both clusters are members; 0 for an element of the same cluster.
+ * - `isShared`: other jobs of the same type get the offered message, too. SHARE offers it to those from `elementInstanceKey` on.
  */
 export const messageSubscription = valueType({
   number: 11,
@@ -125,18 +141,17 @@ export const messageSubscription = valueType({
     pairing: since(2, int()),
     ...formerAddress,
     isShared: since(3, flag()),
-    /** When the instance began; 0 for long ago, and -1 if that is unknown. */
+    /** When the instance began, which decides whether it gets an early message; 0 for long ago, and -1 if that is unknown. */
     startedAt: since(EARLY_LEVEL, int(-1)),
   },
 });
 
 /**
- * PROCESS_MESSAGE_SUBSCRIPTION: an element that waits for a message, seen from the instance's
- * partition. RETRY is ours: a request without an answer is sent again. The message's key is remote:
- * it lives on the partition of the correlation key. The members from `subscriptionKey` on are ours, see
- * MESSAGE_SUBSCRIPTION. In a fleet, the subscription `originalKey` has a copy for each other place, `clusterId`. `isConsumed`: it
- * closes because another one of them has taken the message. `timeToLive`: of an offer, the milliseconds that its message
- * has left.
+ * PROCESS_MESSAGE_SUBSCRIPTION: an element that waits for a message, seen from the instance's partition. RETRY is ours: a request without
+ * an answer is sent again. The message's key is remote: it lives on the partition of the correlation key. The members from
+ * `subscriptionKey` on are ours, see MESSAGE_SUBSCRIPTION. In a fleet, a message may arrive in one of several clusters, so the subscription
+ * `originalKey` has a copy for each other one, `clusterId`. `isConsumed`: this subscription closes because the original or another copy has
+ * taken the message. `timeToLive`: of an offer, the milliseconds that its message has left.
  */
 export const processMessageSubscription = valueType({
   number: 12,
@@ -164,7 +179,7 @@ export const processMessageSubscription = valueType({
     ...formerAddress,
     /** The wait that takes the message, in the journal of the element's job. */
     entryKey: since(3, key()),
-    /** When the instance began; 0 for long ago. */
+    /** When the instance began, which decides whether it gets an early message; 0 for long ago. */
     startedAt: since(EARLY_LEVEL, int()),
   },
 });
@@ -199,14 +214,14 @@ export const messageStartLock = valueType({
   fields: { processInstanceKey: remoteKey(), tenantId: text('<default>'), bpmnProcessId: text(), correlationKey: text() },
 });
 
-/** A place in the order in which {@link messageTransfer} goes through the state: behind this row. */
+/** A cursor in the scan of {@link messageTransfer} through the state's tables. It points just after this row. */
 const place = shape({ table: int(), piece: int(), key: int(-1) });
 
 /**
- * MESSAGE_TRANSFER: messages, their subscriptions and locks go to the partitions that their correlation keys
- * belong to after a change of the ROUTING. `partitionId` sends one slice after the other: all rows behind `from`
- * up to `until`. `partitions`: those that have not acknowledged it yet. The last members are what one of them
- * gets. Keys are counters of the sender, none above `lastKey`. `isLast`: the receiver has everything.
+ * MESSAGE_TRANSFER: messages, their subscriptions and locks go to the partitions that their correlation keys belong to after partitions
+ * were added or removed. `partitionId` sends one slice after the other: all rows behind `from` up to `until`. `partitions`: those that have
+ * not acknowledged it yet. The lists from `messages` on are the rows for one receiver; `requests` are remembered request ids, and `holds`
+ * are reservations of job ids. Keys are counters of the sender, none above `lastKey`. `isLast`: the receiver has everything.
  */
 export const messageTransfer = valueType({
   number: 207,
@@ -229,9 +244,9 @@ export const messageTransfer = valueType({
 });
 
 /**
- * FORWARDED_COMMAND: a command of another partition whose correlation key belongs to this one, as a partition
- * says that knows a routing over `partitionCount`. `commandValue` is the encoded value. `waits`: how often it had
- * to wait until this partition knows enough.
+ * FORWARDED_COMMAND: wraps a command that another partition has passed on, because its correlation key hashes to this partition when there
+ * are `partitionCount` partitions. `commandValue` is the command's encoded value. `waits`: how often the command was postponed because this
+ * partition had not yet caught up with that change of the routing.
  */
 export const forwardedCommand = valueType({
   number: 208,

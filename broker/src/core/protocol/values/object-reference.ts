@@ -1,11 +1,20 @@
-/** Records about the objects that the codec stores outside of the broker. See docs/reference/codec-format.md. */
+/**
+ * Declares the record that helps to clean up externally stored payloads. An SDK's payload codec can put a large value into an object store,
+ * and leave only a reference with the object's id in the variables. The broker records when it drops such a reference, because the object
+ * must outlive the backups that still have it. See docs/reference/codec-format.md.
+ */
 import { int, list } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
-/** So many hexadecimal digits of an id stand for its object. Two objects that share them are only kept longer. */
+/**
+ * An object is identified by so many leading hexadecimal digits of its id. If two objects share them, they are only kept longer than
+ * needed.
+ */
 export const OBJECT_PREFIX_DIGITS = 12;
 
-/** OBJECT_REFERENCE: a step has removed a reference to each of some objects from the state. `prefixes`: those of their ids, as numbers. */
+/**
+ * OBJECT_REFERENCE: a command has removed references to objects from the state. `prefixes`: the leading digits of their ids, as numbers.
+ */
 export const objectReference = valueType({
   number: 218,
   level: 4,

@@ -6,11 +6,11 @@ import { bytes, definitionKey, flag, int, list, shape, since, text } from '../fi
 import { valueType } from '../value-type.ts';
 
 /**
- * PARTITION: what the engine of a partition goes by besides its commands. It stands in the log, so
- * that a replay and every replica see the same. `timeZone`: zone of `now()`, `today()`, cron
- * expressions and calendar durations; an IANA name. `instanceBytesMax` and `instanceElementsMax`: the
- * limits of one process instance. `level`: the feature level in force, which never falls; RAISE_LEVEL asks the deployment
- * partition to raise it on all partitions. `pin`: the build that may answer before the events are committed; empty for none.
+ * PARTITION: the configuration of a partition's engine. It is in the log, so that a replay and every replica see the same. `timeZone`: zone
+ * of `now()`, `today()`, cron expressions and calendar durations; an IANA name. `instanceBytesMax` and `instanceElementsMax`: the limits of
+ * one process instance. `level`: the feature level in force (the version of the formats that the cluster may write), which never falls;
+ * RAISE_LEVEL asks the deployment partition to raise it on all partitions. `pin`: the one build of the broker that may answer a command
+ * before its events are committed, because the same build would compute the same events again; empty for none.
  */
 export const partition = valueType({
   number: 202,
@@ -27,12 +27,11 @@ export const partition = valueType({
 });
 
 /**
- * PARTITION_ADDITION: the cluster gets more partitions. The deployment partition decides it, tells all
- * partitions how many there are, and sends the new ones all definitions. `partitionCount` and
- * `previousCount`: the number of partitions afterwards and before. `firstReplicas`: the brokers that
- * begin the new partitions, the one that shall lead first, each with the id of its data folder.
- * `definitionKeys`: what is deployed at this moment. `copied`: how many of these have been sent.
- * `routedCount`: see ROUTING; the new partitions begin with it, and with the feature level `level`.
+ * PARTITION_ADDITION: the cluster gets more partitions. The deployment partition decides it, tells all partitions how many there are, and
+ * sends the new ones all definitions. `partitionCount` and `previousCount`: the number of partitions afterwards and before.
+ * `firstReplicas`: the brokers that begin the new partitions, the one that shall lead first, each with the id of its data folder.
+ * `definitionKeys`: what is deployed at this moment. `copied`: how many of these have been sent. `routedCount`: the number of partitions
+ * over which correlation keys are hashed at this moment. The new partitions begin with it, and with the feature level `level`.
  */
 export const partitionAddition = valueType({
   number: 204,
@@ -50,11 +49,11 @@ export const partitionAddition = valueType({
 });
 
 /**
- * PARTITION_REMOVAL: the cluster gives up the partitions above `partitionCount`. The deployment partition decides each step,
- * and the others repeat it. DRAINING: they take no new work, and their messages and instances move. CLOSED: they get no more
- * signals and deployments. DELETED: the brokers delete them. A partition that is added later begins behind `lastKey`
- * (KEYS_SKIPPED), `lastPosition` and `lastTerm`. `dropsHistory`: do not wait until their history has expired.
- * `allowsSignals`: see INSTANCE_MOVE. `revision`: that of the removal for which CLOSE or DELETE was decided.
+ * PARTITION_REMOVAL: the cluster gives up the partitions above `partitionCount`. The deployment partition decides each step, and the others
+ * repeat it. DRAINING: they take no new work, and their messages and instances move. CLOSED: they get no more signals and deployments.
+ * DELETED: the brokers delete them. A partition that is added later begins behind `lastKey` (KEYS_SKIPPED), `lastPosition` and `lastTerm`.
+ * `dropsHistory`: do not wait until their history has expired. `allowsSignals`: also move instances that wait for a signal, although they
+ * may miss it or get it twice. `revision`: that of the removal for which CLOSE or DELETE was decided.
  */
 export const partitionRemoval = valueType({
   number: 230,

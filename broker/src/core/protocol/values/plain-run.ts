@@ -1,4 +1,7 @@
-/** The two events of a plain run. `engine/runs/README.md` explains them. */
+/**
+ * Declares the two events of a plain run. An enqueued job (a run) is a process instance with one task, whose start and completion would
+ * each write five or more events. A *plain run* is the cheaper form: one event for each. `engine/runs/README.md` has the details.
+ */
 import { documentText, type Field, type FieldValue, int, key } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { job } from './job.ts';
@@ -10,8 +13,8 @@ const jobField: Field<PlainJob> = job.codec;
 const creationField: Field<PlainCreation> = processInstanceCreation.codec;
 
 /**
- * PLAIN_RUN: the start or the completion of a run as one event, whose key is that of the job. It stands for the events that
- * `expandRecord` returns, and takes as many positions of the log. Users see only those.
+ * PLAIN_RUN: the start or the completion of a run as one event, whose key is that of the job. It stands for the events that `expandRecord`
+ * returns, and takes as many positions of the log. Exporters and other readers of the log see only the expanded events.
  */
 export const plainRun = valueType({
   number: 248,
@@ -22,10 +25,13 @@ export const plainRun = valueType({
     job: jobField,
     /** The following are of STARTED. */
     creation: creationField,
-    /** Without white space or repeated names. Its members have the keys behind that of the instance; the creation has the next. */
+    /**
+     * The input as a JSON object, without white space or repeated names. Each of its `inputCount` members stands for a variable. Their keys
+     * follow the instance's key, and the next key is that of the creation event.
+     */
     input: documentText(),
     inputCount: int(),
-    /** Of COMPLETED: the variable with the result. -1: the result is empty. */
+    /** Of COMPLETED: the key of the variable with the result. -1: the result is empty. */
     resultKey: key(),
   },
 });

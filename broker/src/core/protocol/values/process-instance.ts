@@ -1,4 +1,7 @@
-/** Records of process instances: their life, creation, result, migration and modification. */
+/**
+ * Declares the records of process instances: their life, creation, result, migration and modification. They follow Zeebe's records; "ours"
+ * marks what Millrace adds. A *run* is the instance of an enqueued job, and a *retry* is a new run that continues an ended one.
+ */
 
 import { definitionKey, documentText, enumValue, flag, hintSince, int, key, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
@@ -60,11 +63,10 @@ export const EVENT_TYPES = [
 export type EventType = (typeof EVENT_TYPES)[number];
 
 /**
- * PROCESS_INSTANCE: the life of every element instance, the process itself included, and the
- * sequence flows taken. Four members are ours: `targetElementId`, where a taken flow leads;
- * `loopSize`, the children an activated loop will have; `loopOutput`, what a completed child of
- * a wide loop adds to the collection, as JSON; and `callRootKey`, at the activation of a called process
- * the instance to whose size it counts.
+ * PROCESS_INSTANCE: the life of every element instance, the process itself included, and the sequence flows taken. Four members are ours:
+ * `targetElementId`, where a taken flow leads; `loopSize`, the children an activated loop will have; `loopOutput`, what a completed child
+ * of a wide loop adds to the collection, as JSON; and `callRootKey`, at the activation of a called process: the instance against whose size
+ * limits it counts.
  */
 export const processInstance = valueType({
   number: 5,
@@ -105,13 +107,12 @@ export const processInstance = valueType({
 });
 
 /**
- * PROCESS_INSTANCE_CREATION: the request for an instance and its fulfilment. Three members are ours:
- * `requestId`, with which a create can be repeated safely; `isCalled`, for a process that a
- * call activity starts with a business id of its own; and `awaitedBy`, the number of the request that
- * awaits the result. A command with `awaitedBy` awaits that result again, and creates nothing.
- * ENQUEUE starts a job with the options in `enqueued`; its id is the business id. If a run has that id, the answer is JOINED,
- * which is written only when it replaces the input of that run. A JOINED with a `processInstanceKey` remembers the request that
- * has started a run, when the id that did so is freed.
+ * PROCESS_INSTANCE_CREATION: the request for an instance and its fulfilment. Three members are ours: `requestId`, with which a create can
+ * be repeated safely; `isCalled`, for a process that a call activity starts with a business id of its own; and `awaitedBy`, the number of
+ * the request that awaits the result. A command with `awaitedBy` awaits that result again, and creates nothing. ENQUEUE starts a job with
+ * the options in `enqueued`; its id is the business id. If a run has that id, the answer is JOINED, which is written only when it replaces
+ * the input of that run. A JOINED with a `processInstanceKey` has another use: the reservation of an id may also be what remembers the
+ * request id, so when the id is freed early, this event stores the request id separately.
  */
 export const processInstanceCreation = valueType({
   number: 19,
@@ -134,17 +135,17 @@ export const processInstanceCreation = valueType({
     awaitedBy: int(),
     ...claimFields,
     enqueued: since(3, jobOptions),
-    /** Of the ENQUEUE of a retry: the entries, the local variables and the idempotency key that its job begins with. */
+    /** Of the ENQUEUE of a retry: the recorded durable steps, the local variables and the idempotency key that its job begins with. */
     journal: since(4, list(keptEntry)),
     checkpoint: since(4, text()),
     jobId: since(4, text()),
     /** Of an answer JOINED: the run has ended, or has an incident. */
     isStopped: since(4, flag()),
-    /** Of an ENQUEUE whose request id is a lasting one: the digest by which LASTING_REQUEST knows it. */
+    /** Of an ENQUEUE whose request id is remembered for a day (LASTING_REQUEST): the hash under which its first answer is stored. */
     lastingDigest: since(5, text()),
     /** Of the ENQUEUE of a retry: the output that its run begins with. Finished steps do not emit again. */
     output: since(5, list(outputItem)),
-    /** Of a create with `requestId`, and with `lastingDigest`: see the field of the first answer. */
+    /** With `requestId` or `lastingDigest`: a hash of the input, which detects a request id that is reused with another input. */
     inputDigest: hintSince(6, text()),
   },
 });

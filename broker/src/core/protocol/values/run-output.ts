@@ -1,25 +1,33 @@
-/** Records of what handlers emit, and of those who follow a run. `engine/runs/output/README.md` explains them. */
+/**
+ * Declares the records of a run's output: the named items that the handler of an enqueued job emits while it works, and that clients read
+ * or follow.
+ *
+ * A handler can execute several times, after failures and to replay its journal (the record of its durable steps). So items are grouped
+ * into *parts*: what one try of a step has emitted, or the code between two journal entries. If that code runs again, its part is
+ * *discarded*, so that readers drop the duplicates. A part is *closed* once a journal entry makes replays skip its code.
+ * `engine/runs/output/README.md` has the details.
+ */
 import { definitionKey, enumValue, type FieldValue, flag, int, key, list, longText, remoteKey, shape, since, text } from '../field.ts';
 import { hashOf } from '../routing-key-owner.ts';
 import { valueType } from '../value-type.ts';
 import { RUN_STATES } from './run.ts';
 import { scopes } from './schedule.ts';
 
-/** The feature level from which output has parts, and that from which an erasure sweeps it. */
+/** The feature levels from which output has parts, and from which an erasure of data also removes output (SWEEP). */
 export const PARTS_LEVEL = 6;
 export const SWEEP_LEVEL = 6;
 
-/** As `closedBy`: a replay would emit the part again. */
+/** The `closedBy` of a part that is not closed: a replay would emit it again. */
 export const OPEN = 0;
 
-/** An item without a name is no output: it discards its `part`. */
+/** One emitted item. An item without a name is not output, but a marker that discards its `part`. */
 export const outputItem = shape({
   name: text(),
   data: longText(),
   step: text(),
   execution: int(),
   part: since(PARTS_LEVEL, int()),
-  /** Only while a retry takes the item along: that of its part. */
+  /** The `closedBy` of its part. It is set only while the item is copied to the retry of its run. */
   closedBy: since(PARTS_LEVEL, int(OPEN)),
 });
 export type OutputItem = FieldValue<typeof outputItem>;
@@ -27,7 +35,7 @@ export type OutputItem = FieldValue<typeof outputItem>;
 export const discardOf = (part: number): OutputItem => outputItem.complete({ part });
 export const isDiscard = ({ name }: OutputItem): boolean => name === '';
 
-/** See `engine/state/output-parts.ts`. `step` is the hash of its name, and `closedBy` that of the entry because of which a replay skips it. */
+/** A part. `step` is the hash of its step's name, and `closedBy` the {@link entryHash} of the journal entry that has closed it. */
 const outputPart = shape({ jobKey: key(), step: int(), execution: int(), number: int(), closedBy: int(OPEN) });
 export type OutputPart = FieldValue<typeof outputPart>;
 
@@ -48,9 +56,11 @@ export const outputHead = shape({
   origin: remoteKey(),
   /** The number of the last output, from 1. */
   last: int(),
-  /** The highest so far. */
+  /** The highest execution number so far. */
   execution: int(),
-  /** The leases that have emitted, with their number of outputs and their first execution. */
+  /**
+   * The leases that have emitted, each with its number of outputs, by which a repeated EMIT is recognized, and its first execution number.
+   */
   writers: list(shape({ jobKey: key(), leaseToken: text(), count: int(), execution: int() })),
   /** The last output of each name. */
   latest: list(outputItem),
@@ -60,7 +70,7 @@ export const outputHead = shape({
   hasFailed: flag(),
   parts: since(PARTS_LEVEL, list(outputPart)),
   lastPart: since(PARTS_LEVEL, int()),
-  /** The job that has emitted last, unless there was a discard since. Its next lease keeps the execution. */
+  /** The job that has emitted last, unless a part was discarded since. Its next lease keeps the execution number instead of raising it. */
   continuedBy: since(PARTS_LEVEL, key()),
 });
 export type OutputHead = FieldValue<typeof outputHead>;
@@ -68,7 +78,7 @@ export type OutputHead = FieldValue<typeof outputHead>;
 export const outputPage = shape({
   tenantId: text('<default>'),
   bpmnProcessId: text(),
-  /** The number of the first item. If it is not the one that was asked for, that is not kept. */
+  /** The number of the first item. If it is higher than the one that was asked for, the items between are no longer stored. */
   first: int(1),
   /** The number of the last output that there is. */
   last: int(),
@@ -83,7 +93,10 @@ export const outputPage = shape({
 });
 export type OutputPage = FieldValue<typeof outputPage>;
 
-/** What a reader has seen beside the output. It is a part of cursors, so it has no text of users. */
+/**
+ * A short fingerprint of a run's state and progress, which tells whether a reader has seen the current ones. It goes into cursors, so the
+ * user's progress message is hashed.
+ */
 export function stampOf({ state, hasEnded, progress }: Pick<OutputPage, 'state' | 'hasEnded' | 'progress'>): string {
   let hash = 0;
   if (progress.done >= 0)
@@ -106,7 +119,7 @@ export const runOutput = valueType({
     leaseToken: text(),
     /** How many outputs of this lease precede the items. */
     offset: int(),
-    /** Their executions count from 0 within the lease. */
+    /** The emitted items. Their execution numbers count from 0 within the lease. */
     items: list(outputItem),
     /** The engine adds the following up to `keepFailedMs`. */
     processInstanceKey: key(),
@@ -116,11 +129,11 @@ export const runOutput = valueType({
     origin: remoteKey(),
     keepCompletedMs: int(),
     keepFailedMs: int(),
-    /** The following are of READ and FOLLOW. */
+    /** The following belong to READ and FOLLOW. `scopes`: the tenants and processes that the caller may see. */
     scopes,
     /** The number of the last output that the reader has. -1: it wants the last output of each name. */
     after: int(),
-    /** See {@link stampOf}. */
+    /** The fingerprint ({@link stampOf}) of the state and progress that the reader has seen. */
     seen: text(),
     page: outputPage,
     keys: since(SWEEP_LEVEL, list(key())),

@@ -1,4 +1,9 @@
-/** Records of schedules. `engine/runs/schedules/README.md` explains them. Times are milliseconds since 1970. */
+/**
+ * Declares the records of schedules, which start a job or a process by a cron expression or at an interval. A schedule's *times* are its
+ * occurrences, in milliseconds since 1970, and a *run* is the instance that one of them starts. A *backfill* starts past times on request.
+ * `overlap` says what happens to a time while the last run is still open, and `missed` what happens to times that passed during an outage.
+ * `engine/runs/schedules/README.md` has the details.
+ */
 import {
   documentText,
   enumValue,
@@ -24,21 +29,24 @@ type Named<T> = Field<T> & ShapeValues<T>;
 export const OVERLAPS = ['SKIP', 'ALLOW', 'QUEUE', 'REPLACE', 'AUTO'] as const;
 export const AUTO_OVERLAP_LEVEL = 6;
 export const MISSED_RULES = ['ONCE', 'SKIP', 'ALL'] as const;
-/** UNSPECIFIED: the schedule has moved without it. Below level 4, only answers have INCIDENT. */
+/**
+ * The state of a schedule's last run. UNSPECIFIED: the schedule has moved to another partition without that run. Below feature level 4,
+ * INCIDENT occurs only in answers, and is not stored.
+ */
 const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED', 'FAILED'] as const;
 
-/** The business id of the runs of a schedule. Its owner has the schedule. */
+/** The business id of the runs of a schedule. The schedule itself is stored on the partition that this id hashes to. */
 export function scheduleRoutingKey(scheduleId: string): string {
   return `schedule:${scheduleId}`;
 }
 
-/** Lists are sorted by it. A tenant id has no space. */
+/** The unique name of a schedule, by which lists are sorted. It is unambiguous, because a tenant id has no space. */
 export function scheduleName(tenantId: string, scheduleId: string): string {
   return `${tenantId} ${scheduleId}`;
 }
 
 const settings = shape({
-  /** With a `jobType`: its generated process. */
+  /** The process to start. With a `jobType`, it is the process that is generated for that job type. */
   processId: text(),
   jobType: text(),
   jobOptions,
@@ -49,7 +57,7 @@ const settings = shape({
   overlap: enumValue(OVERLAPS, 'SKIP', { AUTO: AUTO_OVERLAP_LEVEL }),
   missed: enumValue(MISSED_RULES, 'ONCE'),
   jitterMs: int(),
-  /** Both are included; 0 for none. */
+  /** The first and the last moment at which it may fire, both included; 0 for no limit. */
   startAtMs: since(4, int()),
   endAtMs: since(4, int()),
   pausesOnFailure: since(4, flag()),
@@ -65,7 +73,7 @@ const scheduleRun = shape({
   instanceKey: remoteKey(),
   state: enumValue(RUN_STATES, 'UNSPECIFIED', { FAILED: 4 }),
   error: text(),
-  /** Failures of its job since that last made progress. */
+  /** The failed attempts of the run's job since the job last made progress. */
   failedAttempts: since(4, int()),
 });
 
@@ -77,31 +85,38 @@ const progress = shape({
   nextMs: int(-1),
   /** When TRIGGER is due; -1 for never. */
   dueAtMs: int(-1),
-  /** Its missed times have waited for a copy in another cluster. */
+  /** Its missed times were already postponed once, to wait for a second copy of the schedule that a restored cluster may bring. */
   isPostponed: flag(),
   /** Times that start next, in this order. */
   waiting: list(int()),
-  /** Sorted spans, ends included, in which all times have started. */
+  /** Sorted spans, ends included, in which all times have started. They keep a time from starting twice. */
   started: list(shape({ fromMs: int(), toMs: int() })),
   skipped: int(),
-  /** The last run, until it ends. */
+  /** The key of the last run, until that run ends. */
   runKey: key(),
   lastRun: scheduleRun,
   /** The answers to the last RUN commands with a request id. */
   requests: list(shape({ requestId: text(), timeMs: int(), instanceKey: remoteKey() })),
-  /** Of a schedule that belongs elsewhere: when MOVE is due, how often it was tried, and how often the run was the obstacle. */
+  /**
+   * For a schedule that must move to another partition: when MOVE is due, how often it was tried, and how often its open run prevented it.
+   */
   moveAtMs: int(),
   moves: int(),
   blockedMoves: int(),
-  /** Not 0 after a restore: the waiting times, and those up to this one, may have started in the lost time. */
+  /**
+   * Not 0 after a restore that has lost recent work: the waiting times, and all times up to this one, may have started in that lost work.
+   */
   lostUntilMs: int(),
   /** The run whose failure has paused it. */
   pausedByKey: since(4, remoteKey()),
-  /** Times that backfills and outages have added since a time last started at once. */
+  /** How many times backfills and outages have added to `waiting` since a time last started without waiting. */
   backlog: since(4, int()),
-  /** With SKIP and AUTO: the waiting times that came while the backlog ran, and the latest one that came without a worker. */
+  /**
+   * With the overlap SKIP or AUTO: the regular times that wait instead of being skipped. Those are the ones that came due while the backlog
+   * ran, and the latest one that came due while no worker was there.
+   */
   deferred: since(4, list(int())),
-  /** How late the last run began if it was one of those, -1 if it was of the backlog, and otherwise 0. */
+  /** If the last run was for a `deferred` time: how late it began. -1 if it was for a time of the backlog, and otherwise 0. */
   lagMs: since(4, int()),
 });
 export interface ScheduleProgress extends FieldValue<typeof progress> {}
@@ -183,7 +198,7 @@ export const schedule = valueType({
     scopes,
     answer: scheduleAnswer,
     ...claimFields,
-    /** Of BACKFILL: that end stands for its whole day in the zone of the schedule. */
+    /** Of BACKFILL: `fromMs` or `toMs` was given as a date, and stands for that whole day in the schedule's time zone. */
     isFromDate: since(4, flag()),
     isToDate: since(4, flag()),
   },
@@ -192,7 +207,7 @@ export const schedule = valueType({
 export interface ScheduleValue extends FieldValue<typeof schedule.codec> {}
 export const scheduleValue: Field<ScheduleValue> = schedule.codec;
 
-/** SCHEDULE_LIST: asks a partition for the schedules whose names come `after` one. LISTED is only an answer. */
+/** SCHEDULE_LIST: asks a partition for the schedules whose names come `after` one. The response LISTED is not written to the log. */
 export const scheduleList = valueType({
   number: 217,
   level: 3,

@@ -1,4 +1,7 @@
-/** Records of suspensions, and of what waits for their end. */
+/**
+ * Declares the records of suspensions (pauses of an instance, a process or a job type), and of the commands that wait until they are
+ * resumed.
+ */
 import { bytes, documentText, enumValue, int, key, remoteKey, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
@@ -33,14 +36,16 @@ export const suspension = valueType({ number: 237, level: 2, keyOwner: 'deployme
 export const DEFERRED_KINDS = ['JOB', 'OUTCOME', 'TIMER', 'EVENT', 'CONDITION', 'STEP'] as const;
 
 /**
- * HELD_COMMAND is the stored name of a deferred command: something has reached a suspended instance, and waits in its queue. The keys give
- * the order. HELD comes again when the entry changes. The receiver of an event may end before its turn: then a message is RETURNED to
- * the buffer, and a signal is DISCARDED.
+ * HELD_COMMAND is the stored name of a deferred command: something has reached a suspended instance, and waits in that instance's queue, in
+ * the order of the keys. HELD is written again when the entry changes. The element that an event is for may end before the event's turn:
+ * then a message is RETURNED to the buffer, and a signal is DISCARDED.
  *
- * `heldBy`: the id of the suspension; empty if it only waits behind others. `targetKey`: the key of the command, or the
- * element instance of an event. `commandValue`: the value of the command in its binary form; of a message, the
- * one that returns it, without variables. `elementId`, `variables`: of an event. `endsKey`: the element instance that it
- * will certainly complete or interrupt. `sourcePosition`: of the command whose step has deferred it.
+ * - `heldBy`: the id of the suspension; empty if the entry only waits behind other entries.
+ * - `targetKey`: the key of the command, or the element instance that an event is for.
+ * - `endsKey`: the element instance that the entry will certainly complete or interrupt.
+ * - `commandValue`: the command's value in binary form. For a message it is the value that returns it to the buffer, without variables.
+ * - `elementId` and `variables`: those of an event.
+ * - `sourcePosition`: the log position of the command whose processing has deferred it.
  */
 export const deferredCommand = valueType({
   number: 238,
@@ -63,9 +68,9 @@ export const deferredCommand = valueType({
 });
 
 /**
- * FULL_QUEUE: clients cannot send a message or signal, because a suspended instance that waits for it holds too many. The
- * partition of the instance sends NOTE. The one that refuses has a CHECK from time to time: it writes NOTED again and sends
- * ASK, with its own id as the key. The answer is CLEAR when there is room.
+ * FULL_QUEUE: back pressure. A suspended instance has too many deferred events, so clients may not send a message or signal that it waits
+ * for. The instance's partition sends NOTE to the partition that must refuse them. That partition runs CHECK from time to time, which
+ * writes NOTED again and sends ASK, with its own partition id as the key. The instance's partition answers CLEAR when there is room.
  */
 export const fullQueue = valueType({
   number: 241,

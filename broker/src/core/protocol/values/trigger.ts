@@ -1,6 +1,6 @@
 /**
- * Records of what makes events go on, other than messages: timers, signals, conditions, escalations
- * and compensation.
+ * Declares the records of what triggers BPMN events, other than messages: timers, signals, conditions, escalations and compensation. They
+ * follow Zeebe's records; "ours" marks what Millrace adds.
  */
 
 import { definitionKey, documentText, flag, hintSince, int, key, list, remoteKey, shape, since, text } from '../field.ts';
@@ -42,18 +42,17 @@ export const timer = valueType({
     repetitions: int(1),
     processDefinitionKey: definitionKey(),
     tenantId: text('<default>'),
-    /** The sleep or wait that it ends, in the journal of the element's job. */
+    /** If the timer ends a sleep or a wait of a job's handler: the key of that entry in the job's journal of durable steps. */
     entryKey: since(3, key()),
   },
 });
 
 /**
- * SIGNAL: a broadcast to every open catch of its name. Ours are the intents from 100 on,
- * `resumeAfter` (the last subscription that a long broadcast has reached), `sourceKey` (the signal
- * of another partition that this one passes on), `deliverTo` (partitions that have not
- * acknowledged it; in an acknowledgement the one that does), and `firstUnacknowledged` (the sender has
- * an acknowledgement for all its signals and messages with a lower counter). In a fleet, `isRelayed` marks the signal of
- * another cluster, and `startsNothing` one for which another cluster starts the instances.
+ * SIGNAL: a broadcast to every open catch of its name. Ours are the intents from 100 on, `resumeAfter` (the last subscription that a long
+ * broadcast has reached), `sourceKey` (the signal of another partition that this one passes on), `deliverTo` (partitions that have not
+ * acknowledged it; in an acknowledgement the one that does), and `firstUnacknowledged` (the sender has an acknowledgement for all its
+ * signals and messages with a lower counter). In a fleet of several clusters, `isRelayed` marks the signal of another cluster, and
+ * `startsNothing` one for which another cluster starts the instances.
  */
 export const signal = valueType({
   number: 31,
@@ -86,8 +85,8 @@ export const signalSubscription = valueType({
 });
 
 /**
- * CONDITIONAL_SUBSCRIPTION: an element instance or a process definition that waits for a condition
- * on variables to become true. The number is ours: upstream's was not seen.
+ * CONDITIONAL_SUBSCRIPTION: an element instance or a process definition that waits for a condition on variables to become true. The type's
+ * number is ours, and may differ from Zeebe's.
  */
 export const conditionalSubscription = valueType({
   number: 200,
@@ -108,8 +107,7 @@ export const conditionalSubscription = valueType({
 });
 
 /**
- * CONDITIONAL_EVALUATION: conditional start events tried against given variables. The number is
- * ours: upstream's was not seen.
+ * CONDITIONAL_EVALUATION: conditional start events tried against given variables. The type's number is ours, and may differ from Zeebe's.
  */
 export const conditionalEvaluation = valueType({
   number: 201,
@@ -121,7 +119,7 @@ export const conditionalEvaluation = valueType({
     requestId: text(),
     startedProcessInstances: list(shape({ processDefinitionKey: definitionKey(), processInstanceKey: key() })),
     ...claimFields,
-    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    /** With `requestId`: a hash of the input, which detects a request id that is reused with another input. */
     inputDigest: hintSince(6, text()),
   },
 });

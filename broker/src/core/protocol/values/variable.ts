@@ -15,7 +15,7 @@ export const variable = valueType({
     processDefinitionKey: definitionKey(),
     bpmnProcessId: text(),
     tenantId: text('<default>'),
-    /** A called process has got it from its caller, and returns it only if it writes it. */
+    /** The variable was copied into a called process from its caller. It is passed back only if the called process writes it. */
     isInherited: since(3, flag()),
   },
 });
@@ -29,7 +29,10 @@ export const variableDocument = valueType({
     updateSemantics: enumValue(['PROPAGATE', 'LOCAL'], 'PROPAGATE'),
     variables: documentText(),
     tenantId: text('<default>'),
-    /** Ours: each variable is replaced in the scope and in all scopes below it. The scope gets those that none has. */
+    /**
+     * Not in Zeebe: each variable is replaced wherever it exists, in the scope and in all scopes below it. A variable that exists in none
+     * of them is created in the scope.
+     */
     replacesNested: since(6, flag()),
   },
 });
