@@ -1,6 +1,6 @@
 /**
- * Fields of packets and properties as bytes. The size is known before, so nothing grows. Reading
- * behind the end throws a RangeError.
+ * Writes and reads the binary fields of membership (gossip) packets and of members' properties. The caller computes the size first, so the
+ * buffer never grows. Reading past the end throws a RangeError.
  */
 
 /** Most characters of a text. Its length is one byte. */

@@ -1,6 +1,6 @@
 /**
- * Members whose newest state others shall get. Each state is sent a bounded number of times, as a
- * part of any packet (SWIM, section 4.1).
+ * The queue of gossip to spread: the cluster members whose newest state the others should learn. Each state is piggybacked on outgoing
+ * packets a bounded number of times (the SWIM protocol, section 4.1).
  */
 import { sizeOfMember } from './packet-codec.ts';
 import type { MemberState } from './types.ts';
@@ -22,7 +22,7 @@ export class GossipQueue {
     this.#sent.set(id, 0);
   }
 
-  /** States for one packet, those first that were sent least. */
+  /** Takes the states for one packet, the least often sent first. */
   take(
     stateOf: (id: string) => MemberState | undefined,
     bytesMax: number,

@@ -1,6 +1,6 @@
 /**
- * All members that this one knows, and which news about them counts. Nobody declares a member dead
- * for others: each waits for the end of a suspicion of its own.
+ * The table of all cluster members that this member knows, for the SWIM gossip protocol. It decides which updates replace a known state,
+ * and times suspicions. A report that a member is dead is not simply believed: each member waits for its own suspicion to time out.
  */
 import type { MemberState, MemberStatus } from './types.ts';
 
@@ -35,7 +35,7 @@ interface Member {
   sinceTick: number;
   /** Members that suspect this one independently of each other. */
   readonly accusers: Set<string>;
-  /** Someone's suspicion has ended already, so this one lasts the shortest time. */
+  /** Another member has already declared it dead, so the local suspicion lasts only the minimum time. */
   isConfirmed: boolean;
 }
 
@@ -128,8 +128,8 @@ export class MemberTable {
   }
 
   /**
-   * Another member has waited for the end of its suspicion. This one gives the suspect the shortest
-   * time to contradict: after a partition each side considers the other dead.
+   * Handles another member's report of a death. The suspect still gets the minimum time to refute it, because after a network partition
+   * each side considers the other dead.
    */
   #confirmDeath(member: Member, update: MemberState): boolean {
     const { state } = member;
@@ -154,10 +154,7 @@ export class MemberTable {
     return true;
   }
 
-  /**
-   * Accusers beside the first that make a suspicion as short as possible. Small clusters do not
-   * have so many, and get by without.
-   */
+  /** How many accusers beyond the first shorten a suspicion to its minimum. It is 0 in a cluster that is too small to have so many. */
   get #confirmationsNeeded(): number {
     const wanted = this.#settings.suspicionProbes - 2;
     return this.#reachableCount - 2 < wanted ? 0 : wanted;

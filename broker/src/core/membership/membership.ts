@@ -25,7 +25,10 @@ const DEFAULTS = {
   membersMax: 256,
 };
 
-/** A member that finds no answers itself waits up to 1 + 7 times as long before it suspects others. */
+/**
+ * The highest local health score (Lifeguard). A member that gets no answers may itself be the slow one, so its probes wait up to 1 + 7
+ * times as long before it suspects others.
+ */
 const OWN_FAULTS_MAX = 7;
 const SEQUENCE_RANGE = 2 ** 32;
 
@@ -123,7 +126,7 @@ export class Membership {
     // The address may have belonged to another member before, and a contact point may be this one.
     if (from === this.#id || (target !== '' && target !== this.#id)) return;
     for (const update of packet.updates) this.#merge(update);
-    // A member that leaves stays unknown, so an exchange that begins another one would never end.
+    // Sync packets cause no greeting: a leaving member is never added to the table, so the two would greet each other for ever.
     if (kind !== 'sync' && kind !== 'syncPart') this.#greet(from, address);
     switch (kind) {
       case 'ping':
@@ -162,8 +165,8 @@ export class Membership {
   }
 
   /**
-   * Exchanges all states with a member that is not known: everybody who knew it has started again since. Until the
-   * next exchange that it begins itself, it would get no news.
+   * Exchanges all states with a sender that is not in the table. That happens if all members that knew it have restarted. Without this, it
+   * would get no updates until its own next periodic exchange.
    */
   #greet(id: string, address: string): void {
     if (this.#table.get(id) === undefined && this.#table.size < this.#settings.membersMax) this.#sendStates('sync', address, id);

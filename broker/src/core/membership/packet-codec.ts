@@ -1,4 +1,6 @@
-/** Packets as bytes. A packet never has more than {@link PACKET_BYTES_MAX}. */
+/**
+ * Encodes and decodes the packets of the membership (SWIM gossip) protocol. A packet never has more than {@link PACKET_BYTES_MAX} bytes.
+ */
 import { FieldReader, FieldWriter, isShortAscii, NUMBER_BYTES } from './fields.ts';
 import type { MemberState, MemberStatus, Packet, PacketKind } from './types.ts';
 

@@ -1,6 +1,6 @@
 /**
- * What brokers and gateways tell about themselves, and its form in bytes. Later versions may only add
- * fields at the end; this one ignores what it does not know.
+ * The properties that brokers and gateways gossip about themselves, such as their roles in partitions, and their binary form. Later
+ * versions may only append fields; this version ignores those that it does not know.
  */
 import { FieldReader, FieldWriter, isShortAscii, NUMBER_BYTES } from './fields.ts';
 
@@ -41,14 +41,14 @@ export interface PartitionProperties {
   readonly lagRecords: number;
 }
 
-/** The software of a member, and the feature level that it knows of. */
+/** The software of a member, and the cluster's feature level (the version of the formats that it may write) as far as the member knows. */
 export interface BuildProperties {
-  /** See `Build.id`. */
+  /** Identifies the build. It is equal only in builds that process all commands alike. */
   readonly build: string;
   /** The lowest and the highest feature level that the build supports. */
   readonly levelMin: number;
   readonly levelMax: number;
-  /** 0: it knows of none. */
+  /** The feature level in force; 0 if the member knows of none. */
   readonly level: number;
 }
 
@@ -69,9 +69,9 @@ export interface MemberProperties {
   /** Number of partitions over which correlation keys are hashed, as far as this member knows. */
   readonly routedCount: number;
   /**
-   * Undefined until partitions are removed for the first time. The numbers of a higher `revision` replace those of a lower one;
-   * within one, they only grow. `stayingCount`: the partitions that get new work; 0 for all. `lastKey`: no deleted partition has
-   * used a higher counter.
+   * The progress of removing partitions; undefined until the first removal. Partition counts with a higher `revision` replace those with a
+   * lower one; within one revision they only grow. `stayingCount`: the partitions that get new work; 0 for all. `lastKey`: no deleted
+   * partition has issued a key with a higher counter.
    */
   readonly removal?: { readonly revision: number; readonly stayingCount: number; readonly lastKey: number } | undefined;
   readonly location: Location;

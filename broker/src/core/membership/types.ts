@@ -6,7 +6,7 @@
  */
 export type MemberStatus = 'alive' | 'suspect' | 'dead' | 'left';
 
-/** What is said about a member. Of two such states the newer one wins; see `isNewer`. */
+/** What is said about a member. Of two such states, the one with the higher incarnation wins, and then the worse status. */
 export interface MemberState {
   /** Unique in the cluster, 1 to 255 ASCII characters. */
   readonly id: string;
@@ -37,7 +37,7 @@ export type PacketKind =
   /** Brings some of the states that the sender knows. */
   | 'syncPart';
 
-/** One packet. Members that a kind does not use are 0 or empty. */
+/** One packet. Fields that a kind does not use are 0 or empty. */
 export interface Packet {
   readonly kind: PacketKind;
   /** Id and address of the sender. */

@@ -1,6 +1,7 @@
 /**
- * Configuration changes as bytes, for the log: one byte for the format, one for the transition,
- * then nine bytes a member. An identity has a format of its own, followed by its characters.
+ * Encodes changes of a Raft group's configuration for the log: one byte for the format, one for the transition, then nine bytes for each
+ * member. A change that only sets the group's identity (the name of its cluster) has a format byte of its own, followed by the identity's
+ * characters.
  */
 import type { ConfigChange, MemberChange } from './configuration.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Who belongs to the group, and how that may change: one voter at a time, or any number through a
- * joint configuration (thesis 4.3).
+ * The members of a Raft group, and how they may change: one voter at a time, or any number through a joint configuration (Ongaro's Raft
+ * thesis, section 4.3).
  */
 import type { Voters } from './quorum.ts';
 
@@ -31,13 +31,13 @@ export interface MemberChange {
 /** A change of the configuration. */
 export interface ConfigChange {
   /**
-   * `auto`: directly when at most one voter changes, else through a joint configuration that ends
-   * by itself. `joint`: through a joint configuration that ends by itself. `jointExplicit`: it ends
-   * by a further change without members. Such a change has `auto`.
+   * `auto`: directly when at most one voter changes, else through a joint configuration that ends by itself. `joint`: through a joint
+   * configuration that ends by itself. `jointExplicit`: through a joint configuration that ends only when the caller proposes
+   * {@link LEAVE_JOINT}.
    */
   readonly transition: 'auto' | 'joint' | 'jointExplicit';
   readonly members: readonly MemberChange[];
-  /** With it, the change only gives an identity to a group that has none. */
+  /** If this is set, the change leaves the members alone, and only gives an identity to a group that has none. */
   readonly identity?: string;
 }
 
@@ -47,10 +47,7 @@ export const LEAVE_JOINT: ConfigChange = { transition: 'auto', members: [] };
 /** A configuration after a change. */
 export interface Changed {
   readonly configuration: Configuration;
-  /**
-   * Members that were removed on the way, even if added again: nothing that is known of them counts
-   * any longer.
-   */
+  /** Members that the change has removed, even if it has added them again. Their replication progress must be discarded. */
   readonly removed: ReadonlySet<number>;
 }
 

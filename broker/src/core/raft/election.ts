@@ -1,14 +1,11 @@
-/** Elections: who stands, who votes, who wins (thesis 3.4, 9.6). */
+/** Raft elections: campaigning, pre-votes, voting and counting. Section numbers are those of Ongaro's Raft thesis (3.4, 9.6). */
 import { lacksEntry, termJump } from './history.ts';
 import type { RaftNode } from './node.ts';
 import { quorumVote } from './quorum.ts';
 import { lead } from './replication.ts';
 import type { Packet } from './types.ts';
 
-/**
- * Why a node stands for election. A transfer asks for no pre-vote, and leases do not count against
- * it.
- */
+/** Why a node stands for election. A transfer of leadership skips the pre-vote, and voters grant it even while they have a live leader. */
 export type CampaignReason = 'timeout' | 'transfer';
 
 /** Stands for election, if this node may. */
@@ -23,11 +20,11 @@ function mayStand(node: RaftNode): boolean {
   return node.isPromotable && !hasUnappliedChange(node);
 }
 
-/** A candidate must know the configuration that its committed entries demand. */
+/** Whether a committed configuration change may still be unapplied. Such a node must not campaign, because it does not know the voters. */
 function hasUnappliedChange({ log, settings }: RaftNode): boolean {
   for (let next = log.applied + 1; next <= log.committed;) {
     const entries = log.entries(next, log.committed, settings.packetBytesMax);
-    // What cannot be read now may hold one.
+    // Entries that cannot be read yet may contain a change.
     if (entries === null || entries.some(({ kind }) => kind === 'change')) return true;
     next = (entries.at(-1)?.last ?? log.committed) + 1;
   }
@@ -40,7 +37,8 @@ function askForPreVotes(node: RaftNode): void {
 }
 
 function askForVotes(node: RaftNode, reason: CampaignReason): void {
-  // Restored nodes would use a term again, and equal terms would no longer mean equal entries. A new group has none.
+  // A node whose disk was restored from an old copy could reuse a term, and equal terms would no longer mean equal entries. So the term
+  // jumps by a random distance if that is possible. A new group has no earlier terms to reuse.
   const mayRepeatTerm = (node.mayHaveForgotten || node.hasForgetfulVoter) && node.members.length > 1 && node.log.lastIndex > 1;
   node.becomeCandidate(mayRepeatTerm ? termJump(node.settings.random) : 1);
   ask(node, 'vote', node.term, reason === 'transfer');
@@ -93,10 +91,9 @@ export function receiveVoteRequest(node: RaftNode, kind: 'preVote' | 'vote', pac
 }
 
 /**
- * An answer to a request for a vote, with the commit index. A candidate may need it to know the
- * configuration: when the leader that removed a member dies before it tells of the commit, the
- * others may need a vote of that member, whose log may be longer and which may not stand for
- * election itself. They would ask for ever. etcd has no such member in its answers.
+ * Makes the answer to a vote request. Unlike in etcd, it carries the commit index, which a candidate may need to learn the current
+ * configuration. Suppose that a leader removes a member, and dies before it announces the commit. The others then still need that member's
+ * vote. The member refuses it if its log is longer, and may not stand for election itself, so nobody would ever win.
  */
 export function voteResponse(node: RaftNode, kind: 'preVote' | 'vote', to: number): ReturnType<RaftNode['packet']> {
   const response = node.packet(responseTo(kind), to);
@@ -108,16 +105,17 @@ export function voteResponse(node: RaftNode, kind: 'preVote' | 'vote', to: numbe
 
 /** Counts an answer. */
 export function receiveVote(node: RaftNode, { kind, from, rejected, commit, logTerm, hint }: Packet): void {
-  // Where the logs agree, what is committed there is committed here.
+  // If this log has the voter's last committed entry, that entry is committed here, too.
   if (commit > node.log.committed && node.log.termAt(commit) === logTerm) node.log.commitTo(commit);
   if (node.role !== 'preCandidate' && node.role !== 'candidate') return;
   if (kind !== (node.role === 'preCandidate' ? 'preVoteResponse' : 'voteResponse')) return;
-  // A log from another life of the group can look newer, and lack what the voter has committed.
+  // After disks were restored from old copies, this log can look newer and still lack what the voter has committed. That vote must not
+  // count.
   const isGranted = !rejected && !lacksEntry(node, commit, logTerm);
   if (!node.votes.has(from)) node.votes.set(from, isGranted);
   if (isGranted && hint > 0) node.hasForgetfulVoter = true;
   const result = quorumVote(node.configuration, (id) => node.votes.get(id));
-  // With the commit index an answer may have told that this node is no voter any more.
+  // The commit index in an answer may have revealed a configuration change, so a winner checks again that it may stand.
   if (result === 'lost' || (result === 'won' && !mayStand(node))) node.becomeFollower(node.term, 0);
   else if (result === 'won' && node.role === 'preCandidate') askForVotes(node, 'timeout');
   else if (result === 'won') lead(node);

@@ -1,9 +1,12 @@
-/** The follower's side: takes what the leader sends, and promises only what will be durable. */
+/**
+ * The follower's side of Raft: handles the leader's entries, heartbeats and snapshots. Acknowledgements go into `node.responses`, which are
+ * sent only once the data is durable.
+ */
 import { isForgetfulHalf, mismatchOfHeartbeat, mismatchOfSnapshot, termToCompare } from './history.ts';
 import type { RaftNode } from './node.ts';
 import type { Packet, SnapshotState } from './types.ts';
 
-/** Notes who leads the term: a candidate gives up, a follower waits anew. */
+/** Notes who leads the term: a candidate steps down, and a follower resets its election timer. */
 export function follow(node: RaftNode, leader: number): void {
   node.lastLeader = leader;
   if (node.role !== 'follower') return node.becomeFollower(node.term, leader);
@@ -39,8 +42,9 @@ export function receiveAppend(node: RaftNode, { from, index, logTerm, entries, c
 /** Takes the commit index and answers. */
 export function receiveHeartbeat(node: RaftNode, packet: Packet): void {
   const { from, commit, read, hint } = packet;
-  // Nobody could add a new replica without this one, and the other voter has all that is committed. Without an answer
-  // the leader steps down, and the next one sends the entries again.
+  // This node has lost acknowledged entries, and is one of only two voters. Normally it would stop and be replaced, but no replica can be
+  // added without it. The other voter has all committed entries, so this node just stays silent: the leader then steps down, and the next
+  // leader sends the entries again.
   if (isForgetfulHalf(node, packet)) return;
   node.mismatch = mismatchOfHeartbeat(node, packet);
   if (node.mismatch !== '') return;

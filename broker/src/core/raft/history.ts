@@ -1,18 +1,21 @@
 /**
- * Raft assumes that no disk goes back in time. Snapshots of machines, clones and restored copies break that: a node
- * forgets what it has acknowledged, or has committed what its group never did. These checks find such a node. None of
- * them applies in a group whose disks keep their promise. See README.md.
+ * Detects Raft nodes whose disk has gone back in time. Raft assumes that this never happens, but VM snapshots, clones and restored copies
+ * break that: a node forgets what it has acknowledged, or has committed entries that its group never did. None of these checks fires in a
+ * group with healthy disks.
+ *
+ * The checks rely on equal terms meaning equal entries. So a candidate that may have been restored raises its term by a large random
+ * distance (a *jump*), and not by one. README.md has the details.
  */
 import type { RaftNode } from './node.ts';
 import { NO_TERM } from './term-runs.ts';
 import type { Packet, SnapshotState } from './types.ts';
 
-/** A jump of the term is at least so long: longer than the elections between two copies of a cluster. */
+/** The smallest jump. It is meant to exceed the number of elections that can lie between two copies of a cluster's data. */
 const TERM_JUMP_MIN = 1_000;
 /** Two jumps from the same term end in the same one with a chance of one in so many. */
 const TERM_JUMP_CHOICES = 1_000_000;
 
-/** Returns a distance to a term that no earlier life of the group is likely to have used. */
+/** Returns a distance to a term that the group is unlikely to have used before its disks went back. */
 export function termJump(random: (below: number) => number): number {
   return TERM_JUMP_MIN + random(TERM_JUMP_CHOICES);
 }
@@ -51,7 +54,7 @@ export function mismatchOfHeartbeat(node: RaftNode, { commit, logTerm, rejected 
     : `it has another entry at position ${commit} than its leader`;
 }
 
-/** The same for a snapshot that would replace the log. */
+/** Returns why this follower's log contradicts a snapshot that would replace it; empty if it does not. */
 export function mismatchOfSnapshot({ log, settings }: RaftNode, { index, term }: SnapshotState): string {
   const isNewer = settings.checksHistory && index > log.committed && log.termAt(log.committed) > term;
   return isNewer ? `it has committed entries up to position ${log.committed} of a term that its leader had not reached at ${index}` : '';

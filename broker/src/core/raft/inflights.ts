@@ -1,5 +1,6 @@
 /**
- * The window of one follower: append packets that are under way, counted in packets and in bytes.
+ * Flow control of a Raft leader for one follower: the append packets that are sent and not yet acknowledged, limited in number and in
+ * bytes.
  */
 
 /** A ring that grows up to its limit. */

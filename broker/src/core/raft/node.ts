@@ -1,6 +1,6 @@
 /**
- * State of one node and the moves between its roles. Who may make which move is decided in the
- * files of the roles.
+ * The state of one Raft node, and the transitions between its roles. When a transition happens is decided in `election.ts`, `following.ts`
+ * and `replication.ts`.
  */
 import { type Changed, type Configuration, membersOf } from './configuration.ts';
 import { Progress } from './progress.ts';
@@ -45,9 +45,9 @@ export class RaftNode {
   leader = 0;
   /** The last leader that this node has followed or been since its start; 0 before the first. */
   lastLeader = 0;
-  /** A node that has promised this one its vote may have forgotten terms. */
+  /** A node that has granted this one its pre-vote may run on an old copy of its disk, and so may have forgotten terms. */
   hasForgetfulVoter = false;
-  /** Why the data of this node does not fit its group; empty while it does. With a reason, it takes no part any more. */
+  /** Why the data of this node does not fit its group; empty while it does. Once this is set, the node takes no further part. */
   mismatch = '';
   configuration: Configuration;
   /** All members, this node included, in ascending order of their ids. */
@@ -149,8 +149,7 @@ export class RaftNode {
     const own = this.progressOf(this.id);
     own?.becomeReplicate();
     if (own) own.isActive = true;
-    // A change of an earlier leader may be among the entries that are not applied; it would cost
-    // more to look for it.
+    // The unapplied entries may contain a configuration change of an earlier leader. Assuming so is cheaper than searching for one.
     this.changeIndex = this.log.lastIndex;
   }
 
@@ -175,8 +174,8 @@ export class RaftNode {
   /** Puts a configuration in force. What is known of members that stay is kept. */
   setConfiguration(configuration: Configuration, removed: Changed['removed']): void {
     this.configuration = configuration;
-    // One index is sent again on purpose: the answer shows whether the logs agree. An active new
-    // member is not counted as lost at once.
+    // A new member is sent the last index again on purpose: its answer shows whether the logs agree. It starts as active, so that the next
+    // quorum check does not count it as lost.
     const next = Math.max(this.log.lastIndex, 1);
     this.members = membersOf(configuration).map((id) => {
       const isLearner = configuration.learners.includes(id);

@@ -1,7 +1,4 @@
-/**
- * What a leader knows of one member, and how it sends to it: probing, replicating, or waiting for a
- * snapshot.
- */
+/** What a Raft leader knows of one member, and how it sends to it: probing, replicating, or waiting for a snapshot. */
 import { Inflights } from './inflights.ts';
 
 /** How entries are sent. See README.md for the changes between the states. */
@@ -51,7 +48,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot the place is known: behind it.
+    // After a snapshot, probing starts at the index that follows it.
     const next = this.state === 'snapshot' ? Math.max(this.match, this.pendingSnapshot) + 1 : this.match + 1;
     this.#enter('probe', next);
     this.sentCommit = Math.min(this.sentCommit, next - 1);
@@ -83,7 +80,7 @@ export class Progress {
     return commit > this.sentCommit && this.sentCommit < this.next - 1;
   }
 
-  /** It has everything up to here. False when that was known. */
+  /** The member has acknowledged everything up to `index`. Returns false if that was known. */
   acknowledged(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -93,8 +90,8 @@ export class Progress {
   }
 
   /**
-   * It has not what lies before a packet; `hint` is where the logs may still agree. False when the
-   * answer is out of date.
+   * The member has rejected a packet because it lacks the preceding entry, at `index`. `hint` is where the logs may still agree. Returns
+   * false if the answer is out of date.
    */
   rejected(index: number, hint: number): boolean {
     if (this.state === 'replicate') {

@@ -1,6 +1,6 @@
 /**
- * The log as the core sees it: all terms, the newest entries, and how far it is stored, committed
- * and applied. The rest is in the storage.
+ * The in-memory view of a node's Raft log: the terms of all entries, the newest entries themselves, and how far the log is stored,
+ * committed and applied. Older entries are read from the storage.
  */
 import { TermRuns } from './term-runs.ts';
 import type { Entry, EntryStorage, RestoredState, SnapshotState } from './types.ts';
@@ -9,8 +9,8 @@ import type { Entry, EntryStorage, RestoredState, SnapshotState } from './types.
 export const ENTRY_OVERHEAD_BYTES = 32;
 
 /**
- * Most bytes of stored entries that stay in memory although all members have them: a new leader may need the newest.
- * What stays for seconds costs the collection of garbage far more than what goes at once.
+ * Most bytes of stored entries that stay in memory although all members have them: a new leader may need the newest. It is small, because
+ * objects that live for seconds cost the garbage collector far more than short-lived ones.
  */
 const SHARED_BYTES_MAX = 256 * 1024;
 
@@ -25,7 +25,7 @@ export interface RaftLogLimits {
   readonly appliesBeforeStored: boolean;
 }
 
-/** Entries that were handed out to be applied, and what they hold of the limits. */
+/** Entries that were handed out to be applied, and the bytes that they count against the limits. */
 interface Applying {
   readonly last: number;
   readonly bytes: number;
@@ -92,12 +92,12 @@ export class RaftLog {
     return this.#terms.at(index);
   }
 
-  /** See {@link TermRuns.lastUpTo}. */
+  /** The highest index up to `index` whose term is at most `term`, with its term. It finds where two logs may still agree. */
   lastUpTo(index: number, term: number): { readonly index: number; readonly term: number } {
     return this.#terms.lastUpTo(index, term);
   }
 
-  /** Whether a log that ends so holds at least as much as this one (thesis 3.6.1). */
+  /** Whether a log with this last term and index is at least as up to date as this one (Ongaro's Raft thesis, 3.6.1). */
   isUpToDate(lastTerm: number, lastIndex: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
@@ -168,7 +168,8 @@ export class RaftLog {
   /** Committed entries to apply, as many as the limit allows. All members have everything up to `sharedIndex`. */
   takeCommitted(sharedIndex: number): readonly Entry[] {
     const entries = this.#takeAppliable();
-    // Not earlier: a node without followers would read each entry again to apply it.
+    // Entries leave memory only after they were taken. Otherwise a node without followers would read each entry back from the storage to
+    // apply it.
     this.#forgetStored(sharedIndex);
     return entries;
   }
@@ -192,7 +193,7 @@ export class RaftLog {
     return entries;
   }
 
-  /** Whether a take would bring something. */
+  /** Whether there are entries or a snapshot to hand out for storing or applying. */
   get hasWork(): boolean {
     if (this.#storing < this.lastIndex || (this.snapshot !== null && !this.#isSnapshotHandedOut)) return true;
     return !this.#isApplyingPaused && this.snapshot === null && this.#applyingTo < this.#lastAppliable();
@@ -274,9 +275,7 @@ export class RaftLog {
     this.#storing = Math.min(this.#storing, this.lastIndex);
   }
 
-  /**
-   * Halves what is held of stored entries when it is too much: forgetting one at a time would move the list each time.
-   */
+  /** Evicts stored entries from memory, down to half the limit. Evicting one at a time would shift the array each time. */
   #forgetStored(sharedIndex: number): void {
     const { recentBytesMax } = this.#limits;
     const sharedBytesMax = Math.min(SHARED_BYTES_MAX, recentBytesMax);

@@ -16,7 +16,7 @@ import type { Batch, Entry, HardState, Packet, RaftOptions, Ready, Refusal, Rest
  * {@link ready}.
  */
 export class Raft {
-  /** The state behind, to look at: for status pages, metrics and tests. */
+  /** The internal state, exposed for status pages, metrics and tests. */
   readonly node: RaftNode;
   #role: RoleState;
   #hardState: HardState;
@@ -91,8 +91,8 @@ export class Raft {
   }
 
   /**
-   * On a leader that begins long work: the others do not miss its heartbeats for so many ticks. Its next
-   * packet ends this.
+   * On a leader that begins long work: tells the followers to tolerate missing heartbeats for so many ticks. Its next packet ends that
+   * allowance.
    */
   announceSilence(ticks: number): void {
     if (this.node.role === 'leader') replication.broadcastHeartbeat(this.node, ticks);
@@ -229,8 +229,8 @@ export class Raft {
     const { node } = this;
     const { preVote, checkQuorum } = node.settings;
     if ((kind === 'append' || kind === 'heartbeat') && (preVote || checkQuorum)) {
-      // This node was cut off and has a higher term. It may not ask for votes while others hear a
-      // leader, so the leader must learn of the term.
+      // This node was cut off and has a higher term. Its vote requests are ignored while the others have a leader, so it could never
+      // rejoin. The response tells the leader of the higher term, which forces a new election.
       node.responses.push(node.packet('appendResponse', from));
     } else if (kind === 'preVote') {
       const response = voteResponse(node, 'preVote', from);

@@ -1,6 +1,6 @@
 /**
- * Reads that wait until a quorum has confirmed the leader (thesis 6.4). Their numbers travel with
- * the heartbeats.
+ * Linearizable reads by Raft's read index (Ongaro's thesis, 6.4). A read waits until a quorum has confirmed that this node still leads.
+ * Reads are numbered, and heartbeats and their responses carry the newest number.
  */
 import { quorumIndex, type Voters } from './quorum.ts';
 import type { ReadAllowed } from './types.ts';
@@ -27,7 +27,7 @@ export class Reads {
     this.#waiting.push(read);
   }
 
-  /** A member still followed this leader when it had sent the read with this number. */
+  /** Notes that a member has answered the heartbeat with this read number, and so still followed this leader then. */
   acknowledge(id: number, read: number): void {
     if (read > (this.#acknowledged.get(id) ?? 0)) this.#acknowledged.set(id, read);
   }

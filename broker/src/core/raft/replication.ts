@@ -1,6 +1,6 @@
 /**
- * The leader's side: appends, sends to each member what it lacks, counts what is durable, and moves
- * the commit index.
+ * The leader's side of Raft: appends entries, sends each member what it lacks, counts what is durable, and advances the commit index.
+ * Section numbers are those of Ongaro's Raft thesis.
  */
 
 import { encodeConfigChange } from './config-change.ts';
@@ -88,8 +88,8 @@ function changeRefusalOf(node: RaftNode, change: ConfigChange): Refusal | null {
 }
 
 /**
- * Appends to the own log. The leader counts for itself only when this is durable: by a response, as
- * any other member.
+ * Appends to the leader's own log. The leader counts toward the quorum only once the entries are durable, so it sends itself a response
+ * like any other member.
  */
 function append(node: RaftNode, entries: readonly Entry[]): void {
   for (const { bytes } of entries) node.unappliedBytes += bytes.length;
@@ -174,7 +174,10 @@ export function receiveAsLeader(node: RaftNode, packet: Packet): void {
   }
 }
 
-/** A member has committed what this leader does not have. If the packet gets lost, its next answer leads here again. */
+/**
+ * Tells a member that it has committed entries which this leader does not have, as can happen when disks are restored from old copies. The
+ * member then stops. If the packet gets lost, the member's next answer leads here again.
+ */
 function rejectHistory(node: RaftNode, member: Progress): void {
   const packet = node.packet('heartbeat', member.id);
   packet.rejected = true;
@@ -202,7 +205,7 @@ function receiveAcknowledgement(node: RaftNode, member: Progress, index: number)
     member.becomeReplicate();
   }
   const isOther = member.id !== node.id;
-  // A member that a change removes would never learn of it later.
+  // The commit of a configuration change is always announced at once, because a member that it removes gets no later packets.
   const isUrgent = node.settings.tellsCommitsAtOnce || node.changeIndex > log.committed;
   if (commitQuorum(node)) {
     if (isUrgent) broadcastAppend(node);
@@ -291,7 +294,7 @@ export function leaveJointIfDue(node: RaftNode): void {
   proposeChange(node, { transition: 'auto', members: [] });
 }
 
-/** A member's connection broke: packets under way are lost, so the place is probed again. */
+/** A member's connection broke: packets under way are lost, so the leader probes again where the logs agree. */
 export function reportUnreachable(node: RaftNode, id: number): void {
   const member = node.progressOf(id);
   if (node.role === 'leader' && member?.state === 'replicate') member.becomeProbe();
@@ -303,6 +306,6 @@ export function reportSnapshot(node: RaftNode, id: number, isInstalled: boolean)
   if (node.role !== 'leader' || member?.state !== 'snapshot') return;
   if (!isInstalled) member.pendingSnapshot = 0;
   member.becomeProbe();
-  // Its answer to the installation, or to the next heartbeat, opens the way.
+  // Sending resumes when the member answers the snapshot or the next heartbeat.
   member.isPaused = true;
 }

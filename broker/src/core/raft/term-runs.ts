@@ -1,5 +1,5 @@
 /**
- * The term of each index, kept as the places where it changes: a few numbers for a log of any
+ * The Raft term of each log index, run-length encoded: only the indexes where the term changes are stored, a few numbers for a log of any
  * length.
  */
 import type { TermStart } from './types.ts';

@@ -32,8 +32,8 @@ export interface HardState {
   /** A lower bound of the commit index; it may be older than the truth. */
   readonly commit: number;
   /**
-   * Term of the entry at `commit`. After a crash it tells whether the log is the one that the index
-   * speaks of: an entry that was to be cut off must not count as committed.
+   * Term of the entry at `commit`. After a crash it tells whether the log has the entry that `commit` refers to: an entry that was to be
+   * cut off must not count as committed.
    */
   readonly commitTerm: number;
 }
@@ -80,10 +80,7 @@ export type PacketKind =
   /** Tells the receiver to stand for election at once (MsgTimeoutNow). */
   | 'timeoutNow';
 
-/**
- * One packet. All kinds have the same members, so that the hot path sees one shape of object;
- * unused members are 0, false, null or empty.
- */
+/** One packet. All kinds have the same fields, so that the hot path sees one shape of object; unused fields are 0, false, null or empty. */
 export interface Packet {
   readonly kind: PacketKind;
   readonly from: number;
@@ -107,11 +104,11 @@ export interface Packet {
   /** In a heartbeat: the receiver has committed what the leader does not have. */
   readonly rejected: boolean;
   /**
-   * Rejected appendResponse: the highest index at which the logs may still agree. heartbeat: ticks in which the
-   * leader may say nothing. preVoteResponse: 1 if the sender may have forgotten terms; see `mayHaveForgotten`.
+   * Rejected appendResponse: the highest index at which the logs may still agree. heartbeat: ticks in which the leader may say nothing.
+   * preVoteResponse: 1 if the sender has followed no leader since its start, so that its disk may be an old copy.
    */
   readonly hint: number;
-  /** Votes: the leader wants it, so leases do not count. */
+  /** In vote requests: the leader has asked for this election, so voters answer even though they have a live leader. */
   readonly isTransfer: boolean;
   /** Heartbeats: number of the newest read that waits for a quorum; 0 when none does. */
   readonly read: number;
@@ -203,7 +200,7 @@ export interface RestoredState {
   readonly configuration: Configuration;
   /** Everything up to here is in the caller's state. At least `compacted`. */
   readonly applied: number;
-  /** Last index that is no longer in the log; 0 for a log that is whole. */
+  /** Last index that is no longer in the log; 0 if nothing was compacted. */
   readonly compacted: number;
   /** Last index in the log; `compacted` when it is empty. */
   readonly lastIndex: number;
