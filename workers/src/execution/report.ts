@@ -11,7 +11,7 @@ import { ALWAYS_INCIDENT, asGatewayError, isUnreached, type JobCommand, statusOf
 import type { Waiter } from '../connection/result-wait.ts';
 import { messageOf, shortened } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
-import { isDeparture, type Outcome } from '../job/outcome.ts';
+import { mustRaiseIncident, type Outcome } from '../job/outcome.ts';
 import { stackTraceOf } from '../job/stack-trace.ts';
 import { backoffMs } from '../time/backoff.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
@@ -212,7 +212,7 @@ function commandOf(job: ReportedJob, outcome: Exclude<Outcome, { kind: 'later' }
       const retries = retriesOf(job, outcome.retries);
       return {
         kind: 'fail',
-        retries: retries === 0 && isDeparture(outcome) ? ALWAYS_INCIDENT : retries,
+        retries: retries === 0 && mustRaiseIncident(outcome) ? ALWAYS_INCIDENT : retries,
         message: shortened(outcome.message),
         stackTrace: stackTraceOf(outcome.cause),
         backoffMs: failBackoffMs(job, outcome.backoff, retries, failure),

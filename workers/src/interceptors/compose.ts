@@ -15,7 +15,7 @@ import { isThenable } from '../job/handler.ts';
 import { isUnread, type Job } from '../job/job.ts';
 import { codecs } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
-import { asDeparture, followsSuccess, isOutcome, type Outcome, outcome, outcomeOfError, unstoredResult } from '../job/outcome.ts';
+import { asIncident, followsSuccess, isOutcome, type Outcome, outcome, outcomeOfError, unstoredResult } from '../job/outcome.ts';
 import { HandlerRun } from '../steps/handler-run.ts';
 import { handBack } from '../steps/refusal.ts';
 import { type AnyInterceptor, type BuiltIn, builtInOf, type Conversion, inLayerOrder, timeoutMsOf } from './interceptor.ts';
@@ -82,7 +82,7 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
       // A schema or a codec has rejected a job that another version of the worker has begun. If the failure is permanent, return the job to
       // the broker ("hand it back"), so that a worker with matching code can take it.
       if (converts && calls === 0 && result.kind === 'fail' && scope.isReplay)
-        return unlessStopped(result.retries === 0 ? await handBack(scope, scope.openJournal(), result) : asDeparture(result), scope);
+        return unlessStopped(result.retries === 0 ? await handBack(scope, scope.openJournal(), result) : asIncident(result), scope);
       // Keep an outcome that the attempt had reached by itself before the worker lost the job or began to close.
       const stands = result.kind === 'fail' ? isBuiltIn && scope.lost?.why === 'closing' : last !== undefined && isResult(last);
       if (stands) return result;
@@ -93,7 +93,7 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
       const hasSucceeded = isBuiltIn && last !== undefined && (isFinished(last) || followsSuccess(last));
       const end = hasSucceeded ? unstoredResult(error) : outcomeOfError(error);
       const isBeforeReplay = calls === 0 && end.kind === 'fail' && end.retries === undefined && scope.isReplay;
-      return unlessStopped(isBeforeReplay ? asDeparture(end) : end, scope);
+      return unlessStopped(isBeforeReplay ? asIncident(end) : end, scope);
     }
   };
 }

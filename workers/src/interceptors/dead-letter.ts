@@ -10,7 +10,7 @@ import { messageOf } from '../job/errors.ts';
 import { settle } from '../job/handler.ts';
 import type { Job } from '../job/job.ts';
 import { concealed } from '../job/job-codec.ts';
-import { asDeparture, followsSuccess, isDeparture, type Outcome, outcome } from '../job/outcome.ts';
+import { asIncident, followsSuccess, mustRaiseIncident, type Outcome, outcome } from '../job/outcome.ts';
 import { passedOn } from '../job/unopened.ts';
 import type { Duration } from '../time/duration.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
@@ -55,7 +55,7 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
   checkNames('options of deadLetter', options, optionNames);
   return builtIn('dead-letter', async (job, ctx, next, scope) => {
     const result = await next(ctx);
-    if (result.kind !== 'fail' || (result.retries ?? job.retries - 1) > 0 || isDeparture(result)) return result;
+    if (result.kind !== 'fail' || (result.retries ?? job.retries - 1) > 0 || mustRaiseIncident(result)) return result;
     const message = scope?.codec ? concealed(result.message, scope.codec) : result.message;
     const letter: DeadLetter = { job: asSent(job, scope), message, cause: result.cause, attempts: ctx.attempt };
     try {
@@ -66,7 +66,7 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
     } catch (error) {
       ctx.log.error('dead letter not taken', { code: 'worker-dead-letter-failed', jobKey: job.key, error: messageOf(error) });
       // The handler has succeeded, but its result was unusable. Force an incident, which keeps the job without repeating the work.
-      if (followsSuccess(result)) return asDeparture({ ...result });
+      if (followsSuccess(result)) return asIncident({ ...result });
       return outcome.fail(result.message, { retries: 1, backoff: options.sinkBackoff ?? '30s', cause: result.cause });
     }
     return options.then?.(letter) ?? result;

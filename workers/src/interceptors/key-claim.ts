@@ -6,7 +6,7 @@
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
 import type { Job } from '../job/job.ts';
 import { clients } from '../job/job-codec.ts';
-import { isDeparture, isRun, type Outcome } from '../job/outcome.ts';
+import { isRun, mustRaiseIncident, type Outcome } from '../job/outcome.ts';
 
 /** What is used of a `CompletionStore`. */
 interface ClaimStore {
@@ -54,7 +54,7 @@ export class KeyClaim {
   /** Updates the claim after an attempt: takes it if the job has unfinished steps, and releases it if the job has ended for good. */
   async update(end: Outcome): Promise<void> {
     const job = this.#job;
-    const isOver = isFinished(end) || (end.kind === 'fail' && (end.retries ?? job.retries - 1) <= 0 && !isDeparture(end));
+    const isOver = isFinished(end) || (end.kind === 'fail' && (end.retries ?? job.retries - 1) <= 0 && !mustRaiseIncident(end));
     if (isOver ? !this.#isOwn : !this.#scope?.isReplay) return;
     const { id = job.key, elementInstanceKey, processInstanceKey } = job;
     const owner: Owner = isOver ? {} : { jobId: id, elementInstanceKey, ...(isRun(job) && { runKey: processInstanceKey }) };

@@ -146,9 +146,7 @@ export function refusedResult(message: string, cause?: unknown): FailOutcome {
 /** The failure for a valid result that could not be stored. It raises an incident: only a person can decide whether to repeat the work. */
 export function unstoredResult(error: unknown, remedy = 'Retrying the job runs the handler again'): FailOutcome {
   const problem = failureOf(readable(error)).replace(/\.$/, '');
-  return asDeparture(
-    refusedResult(`The handler has succeeded, but its result could not be stored: ${problem}. ${remedy}`, readable(error)),
-  );
+  return asIncident(refusedResult(`The handler has succeeded, but its result could not be stored: ${problem}. ${remedy}`, readable(error)));
 }
 
 /** Whether the outcome came from {@link refusedResult} or {@link unstoredResult}, so the handler itself has succeeded. */
@@ -161,18 +159,18 @@ export function parkedOutcome(): GiveBackOutcome {
   return { ...outcome.giveBack(), parked: true };
 }
 
-const departureMark: unique symbol = Symbol.for('millrace.departure');
+const incidentMark: unique symbol = Symbol.for('millrace.departure');
 
 /**
- * Marks a failure as a "departure", typically of a handler whose code no longer matches the steps recorded in the job's journal. When no
- * retries are left, a departure always raises an incident, even with `onExhausted: 'fail'`, so the run can continue after a fix.
+ * Marks a failure that may be this worker's fault, typically that of a handler whose code no longer matches the job's journal. When no
+ * retries are left, it always raises an incident, even with `onExhausted: 'fail'`, so the run can continue after a fix.
  */
-export function asDeparture<O extends Outcome>(failure: O): O {
-  return Object.assign(failure, { [departureMark]: true });
+export function asIncident<O extends Outcome>(failure: O): O {
+  return Object.assign(failure, { [incidentMark]: true });
 }
 
-export function isDeparture(end: Outcome): boolean {
-  return departureMark in end;
+export function mustRaiseIncident(end: Outcome): boolean {
+  return incidentMark in end;
 }
 
 /** True for what `outcome.*` made. */

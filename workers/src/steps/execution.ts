@@ -10,7 +10,7 @@ import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
 import { whenAborted } from '../execution/handler-context.ts';
 import type { JobContext } from '../job/context.ts';
-import { asDeparture, type FailOutcome, type Outcome, outcome, outcomeOfError, parkedOutcome } from '../job/outcome.ts';
+import { asIncident, type FailOutcome, type Outcome, outcome, outcomeOfError, parkedOutcome } from '../job/outcome.ts';
 import type { Cancel } from '../time/timing.ts';
 import { hasLost, hasLostRace, type Operation, raceOf } from './branches.ts';
 import { isInsideStep } from './inside-step.ts';
@@ -201,7 +201,7 @@ export class Execution {
       // An error that may be transient uses an attempt. Any other end before all entries are read means that the code does not match.
       const mayBeTransient = end.kind === 'fail' && end.retries !== 0 && !this.#unread.hasPatch;
       const thrown = end.kind === 'fail' ? `. The handler has failed: ${end.message}` : '';
-      return mayBeTransient ? this.#end(asDeparture({ ...end })) : this.#end(refusalOf('the run', this.#unread.describe() + thrown), true);
+      return mayBeTransient ? this.#end(asIncident({ ...end })) : this.#end(refusalOf('the run', this.#unread.describe() + thrown), true);
     }
     if (failed && !this.#ending && !this.old && this.#scope.stepRules.trial !== 'dry') this.#failed = [failed];
     // After an error, the next attempt and the undo need the results of the other steps.

@@ -9,7 +9,7 @@ import { askedBackoffMs } from '../job/asked-backoff.ts';
 import type { Emits, JobContext, Reports } from '../job/context.ts';
 import { NonRetryable, readable } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
-import { asDeparture, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
+import { asIncident, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
 import { isUnopened, passedOn } from '../job/unopened.ts';
 import { callAllOf, callOf, restartOf } from './call-entries.ts';
 import { enqueueStep } from './enqueue-step.ts';
@@ -231,7 +231,7 @@ export class HandlerRun {
     const error = readable(thrown);
     const end = this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error);
     // A worker with the codec can go on from the journal, so nothing is undone.
-    return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asDeparture(end) : end;
+    return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asIncident(end) : end;
   }
 
   /** During a replay, output outside of steps is dropped: it was stored before the entries that follow it. */

@@ -12,7 +12,7 @@ import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
 import type { Lease } from '../execution/lease.ts';
 import { storeResult } from '../execution/store-result.ts';
 import { codecFailure, messageOf, NonRetryable } from '../job/errors.ts';
-import { asDeparture, type Outcome, outcomeOfError } from '../job/outcome.ts';
+import { asIncident, type Outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { backoffMs } from '../time/backoff.ts';
 import { pause, type Timing } from '../time/timing.ts';
@@ -156,7 +156,7 @@ export class Journal {
    */
   get failure(): Outcome | undefined {
     const end = this.refusal && outcomeOfError(this.refusal);
-    return end && this.refusal?.message !== NO_JOURNAL ? asDeparture(end) : end;
+    return end && this.refusal?.message !== NO_JOURNAL ? asIncident(end) : end;
   }
 
   /** Whether a cancellation would wait for this worker, which then learns of it only by a write. */

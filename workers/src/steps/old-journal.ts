@@ -5,7 +5,7 @@
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { failureOf, isError } from '../job/errors.ts';
-import { asDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { asIncident, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { idOf, type Journal } from './journal.ts';
 import { followUpOf, type Identity, SEALED_PREFIX, splitName } from './names.ts';
 import type { StepEntry } from './step-code.ts';
@@ -151,7 +151,7 @@ export class OldJournal {
     // What followed the failure may have taken earlier steps back, so a person decides, and nothing is undone.
     const remedy = 'The failure is in the journal, because another step followed it. A retry runs it again';
     if (!this.#rerun(entry)) return undefined;
-    return asDeparture(outcome.fail(`${message.replace(/\.$/, '')}. ${remedy}`, { retries: 0, cause: error }));
+    return asIncident(outcome.fail(`${message.replace(/\.$/, '')}. ${remedy}`, { retries: 0, cause: error }));
   }
 
   /** What an execution that ends writes in place of `unsent`, and the steps that the next attempt runs again. */

@@ -5,13 +5,13 @@
 import type { AttemptScope } from '../execution/attempt.ts';
 import { messageOf, NonRetryable } from '../job/errors.ts';
 import { concealed } from '../job/job-codec.ts';
-import { asDeparture, type FailOutcome, type Outcome, outcome, parkedOutcome } from '../job/outcome.ts';
+import { asIncident, type FailOutcome, type Outcome, outcome, parkedOutcome } from '../job/outcome.ts';
 import { type Journal, unstoredStepText } from './journal.ts';
 
 /** A failure that always raises an incident, so that a bad release neither ends nor undoes a run. */
 export function refusalOf(label: string, error: unknown): FailOutcome {
   const message = `The worker refused ${label}. ${messageOf(error)}`;
-  return asDeparture(outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) }));
+  return asIncident(outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) }));
 }
 
 /**
@@ -20,7 +20,7 @@ export function refusalOf(label: string, error: unknown): FailOutcome {
  */
 export async function handBack({ codec }: AttemptScope, journal: Journal, failure: FailOutcome): Promise<Outcome> {
   const problem = codec ? concealed(failure.message, codec) : failure.message;
-  if (!(journal.hasEntries && (await journal.handBack(problem)))) return asDeparture(failure);
+  if (!(journal.hasEntries && (await journal.handBack(problem)))) return asIncident(failure);
   return journal.isParked ? parkedOutcome() : outcome.giveBack();
 }
 
@@ -34,7 +34,7 @@ export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMar
 export function finalOutcome(own: Outcome, refusal: Outcome | undefined, journal: Journal | undefined): Outcome {
   // Only the task's timeout can end an attempt while a step's result is being stored. A retry would run that step again, so it is an
   // incident.
-  if (own.kind === 'fail' && journal?.isStoringResult) return asDeparture({ ...own, retries: 0, message: unstoredStepText(own.message) });
+  if (own.kind === 'fail' && journal?.isStoringResult) return asIncident({ ...own, retries: 0, message: unstoredStepText(own.message) });
   return own.kind === 'later' || own.kind === 'giveBack' ? own : guardingUndo(refusal ?? own, journal);
 }
 
@@ -44,5 +44,5 @@ export function finalOutcome(own: Outcome, refusal: Outcome | undefined, journal
  */
 function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
   if (end.kind !== 'fail' || !journal || journal.isOld || finalMark in end || NonRetryable.is(end.cause)) return end;
-  return journal.settled.some(({ hasUndo }) => hasUndo) ? asDeparture({ ...end }) : end;
+  return journal.settled.some(({ hasUndo }) => hasUndo) ? asIncident({ ...end }) : end;
 }

@@ -13,7 +13,7 @@ import { type AcceptedHandler, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
-import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { comparable, mustRaiseIncident, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import type { Journal } from '../steps/journal.ts';
 import { finalOutcome } from '../steps/refusal.ts';
 import { retryMarkOf } from '../steps/step-failed.ts';
@@ -125,7 +125,7 @@ async function restarted(run: Run, first: Job, options: RunHandlerOptions): Prom
   });
 }
 
-const callsForUndo = (end: Outcome): boolean => end.kind === 'fail' && !isDeparture(end);
+const callsForUndo = (end: Outcome): boolean => end.kind === 'fail' && !mustRaiseIncident(end);
 
 /** Runs the handler again after each sleep, wait and call. Resolves with its outcome, or with the input of its restart. */
 async function replayed(run: Run, first: Job, journals: HandlerJournal, options: RunHandlerOptions): Promise<Outcome | string> {
