@@ -1,4 +1,7 @@
-/** The handler for an agent whose settings are in code. */
+/**
+ * Makes the job handler of an AI agent whose settings are given in code. An agent is a BPMN ad-hoc sub-process: a language model chooses
+ * which of its elements run, as tools. This file checks the options, and `step.ts` does the work of each job.
+ */
 import { type Duration, parseDuration } from '@millrace/client';
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import {

@@ -1,4 +1,7 @@
-/** Reads the model and its parameters from the variable `provider` of Camunda's templates. Camunda 8.10, "AI Agent model providers". */
+/**
+ * Reads the language model and its parameters from the variable `provider`, which Camunda's AI agent templates set in a BPMN diagram, and
+ * translates them into settings of the AI SDK. The names are those of Camunda 8.10, "AI Agent model providers".
+ */
 import type { ProviderMetadata } from 'ai';
 import { type DiagramSettings, durationSettingMs } from './camunda-settings.ts';
 import type { ModelSettings } from './model-call.ts';
@@ -17,14 +20,15 @@ interface Provider {
   readonly timeoutMs: number | undefined;
 }
 
-/** How to reach a provider. The worker's model has its own. */
+/** Settings that say how to reach a provider. They are skipped, because the worker's own model has its endpoint and credentials. */
 const CONNECTION = ['authentication', 'endpoint', 'region', 'projectId', 'headers', 'queryParameters', 'backend'];
 
 export function providerOf(diagram: DiagramSettings): Provider {
   const provider = diagram.text('provider.type') ?? '';
   // The settings of `google-gemini` are below `googleGemini`.
   const at = `provider.${provider.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())}`;
-  // The modeler leaves the fields of a provider that was chosen earlier in the file. Those of a custom one have no prefix.
+  // The modeler leaves the fields of a previously chosen provider in the file, so they are skipped. The fields of a custom provider have no
+  // common prefix, and cannot be told from such leftovers.
   if (provider !== 'custom') diagram.skip((path) => path.startsWith('provider.') && !path.startsWith(`${at}.`));
   diagram.skip((path) => CONNECTION.some((name) => `${path}.`.startsWith(`${at}.${name}.`)) && !path.includes('.bodyProperties.'));
   const api = diagram.text(`${at}.api.type`);

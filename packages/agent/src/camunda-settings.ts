@@ -1,4 +1,7 @@
-/** Reads nested settings by their dotted names and remembers which were read, so that none is ignored silently. */
+/**
+ * Reads the nested settings of an agent in a BPMN diagram by their dotted names, such as `data.limits.maxModelCalls`. It remembers which
+ * were read, so that an unsupported setting can be reported instead of being ignored silently.
+ */
 import { readDurationMs } from '@millrace/client/internal';
 import { NonRetryable } from '@millrace/worker';
 import { isObject } from './conversation.ts';
@@ -79,7 +82,7 @@ export class DiagramSettings {
 /** Reads a duration such as PT1M30S. Throws `NonRetryable` for another text. */
 export function durationSettingMs(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  // Released versions take an empty time part, as in P1DT.
+  // Earlier releases accepted an empty time part, as in P1DT, so deployed diagrams may have one.
   const ms = readDurationMs(text.trim().replace(/(?<=^P\d+D)T$/i, ''));
   if (ms === undefined) throw new NonRetryable(`Expected the setting ${name} to be a duration such as PT30S, but it is '${text}'`);
   return ms;
@@ -89,7 +92,7 @@ function isEmpty(value: unknown): boolean {
   return value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0);
 }
 
-/** A switch that is off asks for nothing. */
+/** The dotted names of the values below `name` that are set. A switch that is false requests nothing, and is left out. */
 function leavesOf(name: string, value: unknown): readonly string[] {
   if (isObject(value)) return Object.entries(value).flatMap(([member, inner]) => leavesOf(`${name}.${member}`, inner));
   return isEmpty(value) || value === false ? [] : [name];

@@ -68,7 +68,9 @@ export interface AgentMetrics {
 
 /** The variable `agentContext`: all that an agent remembers between two jobs. */
 export interface AgentContext {
-  /** The sub-process that it belongs to. An agent inside a tool of another one sees that one's variable, too. */
+  /**
+   * The sub-process instance that owns this context. An agent nested in a tool also sees the outer agent's variable, and must ignore it.
+   */
   readonly elementInstanceKey: string;
   /** `READY`: the model has answered. */
   readonly state: 'WAITING_FOR_MODEL' | 'WAITING_FOR_TOOL_CALL_RESULTS' | 'READY';
@@ -78,9 +80,11 @@ export interface AgentContext {
   readonly model?: string;
   /** Tools were interrupted by an event, and the broker has yet to end them. */
   readonly cancelsTools?: boolean;
-  /** The size of the window in estimated tokens, after the provider has found a request too long. */
+  /**
+   * The reduced limit, in estimated tokens, on the recent messages that the model is sent. Set once the provider finds a request too long.
+   */
   readonly windowTokens?: number;
-  /** Rate limits that the next model call has met so far. */
+  /** How many rate-limit errors the pending model call has received so far. */
   readonly rateLimits?: number;
   readonly metrics: AgentMetrics;
   readonly conversation: {

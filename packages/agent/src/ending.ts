@@ -1,4 +1,7 @@
-/** Whether a reply is whole. The AI SDK's finish reason alone does not tell. */
+/**
+ * Classifies how a model's reply ended: complete (`whole`), cut off, refused or broken by an error. The AI SDK's finish reason alone is not
+ * enough, because providers report these cases in different ways.
+ */
 import type { LanguageModelMiddleware } from 'ai';
 import { isObject } from './conversation.ts';
 import { asText } from './json.ts';
@@ -7,13 +10,13 @@ import { asText } from './json.ts';
 export type RawReply = Awaited<ReturnType<NonNullable<LanguageModelMiddleware['wrapGenerate']>>>;
 
 export interface Ending {
-  /** `window-full`: cut off, because the messages left no room for it. */
+  /** `window-full`: the reply was cut off, because the input messages had filled the model's context window. */
   readonly kind: 'whole' | 'cut-off' | 'window-full' | 'refused' | 'broken';
   /** In the provider's words. */
   readonly reason: string;
 }
 
-/** Unified reasons, and the raw ones that provider packages pass on as `other`. */
+/** Patterns for the AI SDK's unified finish reasons, and for the providers' raw reasons that the SDK only classifies as `other`. */
 const KINDS: readonly (readonly [Ending['kind'], RegExp])[] = [
   ['window-full', /context_window|model_length/i],
   ['cut-off', /length|max_\w*tokens|token_limit/i],
@@ -27,7 +30,7 @@ export function endingOf({ finishReason, usage, response, providerMetadata }: Ra
   const body = isObject(response?.body) ? response.body : {};
   const details = providerMetadata?.['anthropic']?.['stopDetails'];
   const reason = `${finishReason.raw ?? finishReason.unified}${isObject(details) ? ` ${asText(details)}` : ''}`;
-  // Beside a tool call, the packages for OpenAI's protocols report a refusal as a wish to call it.
+  // If a reply has both a refusal and a tool call, the SDK's packages for OpenAI's protocols report only the call. So read the raw body.
   const parts = [
     ...listOf(listOf(body['choices']).map(({ message }) => message)),
     ...listOf(body['output']).flatMap(({ content }) => listOf(content)),
@@ -36,7 +39,7 @@ export function endingOf({ finishReason, usage, response, providerMetadata }: Ra
   const kind = KINDS.find(([, words]) => words.test(`${finishReason.unified} ${finishReason.raw ?? ''}`))?.[0];
   if (kind !== undefined) return { kind, reason };
   if (body['status'] === 'incomplete') return { kind: 'cut-off', reason: 'incomplete' };
-  // Some servers say `tool_calls` for any reply that has begun a call.
+  // Some servers report `tool_calls` for any reply that has begun a call, even if the token limit has cut it off.
   const isAtLimit = finishReason.unified === 'tool-calls' && maxOutputTokens !== undefined && usage.outputTokens.total === maxOutputTokens;
   return isAtLimit ? { kind: 'cut-off', reason: 'maxOutputTokens' } : { kind: 'whole', reason };
 }

@@ -27,7 +27,7 @@ export function shortened(content: unknown, lengthMax: number): unknown {
 export function jsonIn(text: string): unknown {
   try {
     const json = /^```(?:json)?([\s\S]*)```$/.exec(text.trim())?.[1] ?? text;
-    // Quotes around a number could make JSON of what is none.
+    // Validate the original first: quoting a number, as the next line may do, could turn invalid JSON into valid JSON.
     JSON.parse(json);
     return parseJson(json.replace(STRINGS_AND_NUMBERS, (token) => (token.startsWith('"') ? token : storable(token))));
   } catch {
@@ -35,7 +35,10 @@ export function jsonIn(text: string): unknown {
   }
 }
 
-/** A number that a variable cannot hold down to its units becomes a string. Smaller ones are doubles, as a model's 0.333… must be. */
+/**
+ * Quotes a number token that a process variable could not hold without losing digits before the decimal point. Numbers within the safe
+ * integer range stay doubles, so that a model's 0.333… remains a number.
+ */
 function storable(token: string): string {
   const number = Number(token);
   if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return token;
@@ -43,7 +46,7 @@ function storable(token: string): string {
   if (whole !== undefined) return BigInt(whole) >= -(2n ** 63n) && BigInt(whole) < 2n ** 64n ? whole : `"${token}"`;
   const digits = token.replace(/e.*|[-.]/gi, '').replace(/^0+/, '');
   const shortest = number.toExponential().replace(/e.*|[-.]/g, '');
-  // With an exponent, the broker takes it as a double at any size.
+  // The token stays a number if a double has the same digits. With an exponent, the broker reads it as a double at any size.
   return digits === shortest.padEnd(digits.length, '0') ? token : `"${token}"`;
 }
 

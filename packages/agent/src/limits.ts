@@ -1,4 +1,4 @@
-/** The budget of a conversation. Its end is a BPMN error, so the diagram decides what happens then. */
+/** The budget of an AI agent's conversation. An exhausted budget throws a BPMN error, so the diagram decides what happens then. */
 import { type Duration, parseDuration } from '@millrace/client';
 import { checkNames, type NamesOf } from '@millrace/client/internal';
 import type { AgentContext } from './conversation.ts';
@@ -37,7 +37,7 @@ const names: NamesOf<AgentLimits> = { modelCalls: true, toolCalls: true, tokens:
 
 /** Fills in the defaults. Throws for an unknown name or a value that is no limit. */
 export function readLimits(limits: AgentLimits = {}): Limits {
-  // A promise has no names, and would pass for the defaults.
+  // A promise, as from an async function, has no own properties, and would silently get all the defaults.
   if (typeof limits !== 'object' || limits === null || limits instanceof Promise)
     throw new TypeError(
       `Expected limits such as { modelCalls: 5 }, but got ${limits instanceof Promise ? 'a Promise' : JSON.stringify(limits)}`,

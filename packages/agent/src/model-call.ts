@@ -1,4 +1,4 @@
-/** One call of a model through the AI SDK. The SDK runs no tool and repeats nothing: the broker does both. */
+/** Makes one call of a language model through the AI SDK. The SDK neither runs tools nor retries: the broker does both, durably. */
 
 import * as sdk from 'ai';
 import {
@@ -48,19 +48,22 @@ export interface Reply {
   readonly model: string;
 }
 
-/** Millrace installs beside any version of the SDK, for projects without agents. The SDK does not tell its version. */
+/**
+ * Throws if the AI SDK is too old. Millrace can be installed beside any version of it, for projects without agents, so the check happens
+ * here. The SDK does not export its version, so this looks for a class that version 6 added.
+ */
 export function requireSdk(): void {
   if (!('ToolLoopAgent' in sdk)) throw new TypeError("Expected version 6 or 7 of the package 'ai', but it is older. Install ai@6 or ai@7");
 }
 
 /** Rejects with the provider's error. */
 export async function callModel(request: ModelRequest): Promise<Reply> {
-  // Claude with a budget for thinking wants the reasoning of its last reply back in any case.
+  // With a thinking budget, Claude requires the reasoning of its last reply in the request, so all reasoning is sent back.
   const { anthropic, bedrock } = request.settings.providerOptions ?? {};
   const hasBudget = [anthropic?.['thinking'], bedrock?.['reasoningConfig']].some((one) => isObject(one) && one['type'] === 'enabled');
   return await withoutFetchTimeouts(() =>
     generate(request, hasBudget ? 'all' : 'valid').catch((error: unknown) => {
-      // A gateway can carry signatures in a form of its own, or change the request on its way.
+      // An AI gateway can change the request or the signatures of the reasoning. If Claude rejects them, retry without any reasoning.
       if (readProviderError(error, 0).kind === 'thinking') return generate(request, 'none');
       throw error;
     }),

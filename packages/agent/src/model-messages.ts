@@ -1,7 +1,9 @@
 /**
- * A transcript as the AI SDK takes it. Claude signs its reasoning together with the instructions, the tools and all earlier messages,
- * and refuses a request in which they differ ("Preserved thinking" in its documentation). So a reply keeps a digest of what the model
- * was sent, and its signed reasoning goes back only behind the same.
+ * Converts an agent's transcript into messages for the AI SDK.
+ *
+ * Claude signs its reasoning together with the instructions, the tools and all earlier messages, and refuses a request in which these have
+ * changed ("Preserved thinking" in its documentation). So each reply stores a digest of the request that produced it, and its signed
+ * reasoning is sent back only if everything before the reply still has that digest.
  */
 import { createHash } from 'node:crypto';
 import type { ModelMessage, ProviderMetadata } from 'ai';
@@ -18,7 +20,7 @@ export interface Rendered {
   readonly digest: string;
 }
 
-/** `preamble`: all else that a signature covers. */
+/** `preamble` is what a signature covers besides the messages: the instructions and the tool definitions. */
 export function renderMessages(preamble: unknown, transcript: readonly Message[], reasoning: SentReasoning): Rendered {
   const hash = createHash('sha256').update(asText(preamble));
   const digest = (): string => hash.copy().digest('base64url');
@@ -31,7 +33,10 @@ export function renderMessages(preamble: unknown, transcript: readonly Message[]
   return { messages, digest: digest() };
 }
 
-/** By the names that the packages for Anthropic, Bedrock and Vertex use. Others, such as DeepSeek, need all their reasoning back. */
+/**
+ * Recognizes signed reasoning by the fields that the packages for Anthropic, Bedrock and Vertex use. Other providers, such as DeepSeek,
+ * need all their reasoning sent back.
+ */
 export function isSigned({ type, providerData = {} }: Content): boolean {
   return type === 'reasoning' && Object.values(providerData).some((data) => 'signature' in data || 'redactedData' in data);
 }

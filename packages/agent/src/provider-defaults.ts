@@ -1,4 +1,7 @@
-/** Replaces the defaults of provider packages that do not suit a durable conversation. The user's own settings stay. */
+/**
+ * Overrides defaults of the AI SDK's provider packages that do not suit an agent's conversation, which the broker stores and which may
+ * pause for months. Provider options that the user has set are kept.
+ */
 import type { LanguageModelMiddleware } from 'ai';
 import { isObject } from './conversation.ts';
 
@@ -18,7 +21,7 @@ export function withProviderDefaults(
   if (isResponses && own['conversation'] === undefined && own['previousResponseId'] === undefined) options[name] = { store: false, ...own };
   if (params.responseFormat?.type === 'json' && !isStrict(params.responseFormat.schema))
     for (const one of [name, 'openaiCompatible']) options[one] = { strictJsonSchema: false, ...options[one] };
-  // The Responses API would make a tool strict, and with that its optional arguments required.
+  // The Responses API makes tools strict by default, which would turn their optional arguments into required ones.
   const tools = isResponses && params.tools?.map((tool) => (tool.type === 'function' ? { ...tool, strict: false } : tool));
   return { ...params, ...(Object.keys(options).length > 0 && { providerOptions: options }), ...(tools && { tools }) };
 }

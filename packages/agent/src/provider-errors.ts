@@ -1,4 +1,7 @@
-/** What the error of a model call means. Providers agree on few codes, so their texts count, too. */
+/**
+ * Classifies the error of a language model call, so that the agent can shorten its input, wait, retry or raise an incident. Providers agree
+ * on few status codes, so the error messages are matched too.
+ */
 import { isObject } from './conversation.ts';
 import { asText, jsonIn, shortened } from './json.ts';
 
@@ -38,7 +41,10 @@ const NAMED_STATUSES: readonly (readonly [RegExp, number])[] = [
 ];
 
 export interface ProviderError {
-  /** `thinking`: Claude refuses reasoning that it signed for other messages. `final`: the same request would fail again. */
+  /**
+   * `thinking`: Claude refuses reasoning that it signed for other messages. `final`: the same request would fail again. `passing`: a
+   * temporary failure, which is worth a retry.
+   */
   readonly kind: 'too-long' | 'rate-limit' | 'thinking' | 'final' | 'passing';
   /** The wait that the provider asks for, in milliseconds. */
   readonly askedMs: number | undefined;

@@ -31,12 +31,12 @@ export function counted({ rateLimits: _, ...context }: AgentContext, { message, 
   return { ...context, model, metrics };
 }
 
-/** Adds a reply, which is counted already, and is whole or cut off, to the conversation. */
+/** Adds a complete or cut-off reply to the conversation, and decides what happens next. `counted` has already added it to the metrics. */
 export function decide(before: AgentContext, { message, ending }: Reply, rules: Rules): Decision {
   const calls = withUniqueIds(before, message.toolCalls);
   const context = withMessages(before, { ...message, toolCalls: calls });
   const isCutOff = ending.kind !== 'whole';
-  // Arguments that were cut off can be valid, and a whole call can depend on one that is missing.
+  // No call of a cut-off reply runs: truncated arguments can still be valid, and a complete call can depend on a missing one.
   const cutOff = `The tool did not run, because your reply was cut off (${ending.reason}). Call it again, with fewer or shorter calls.`;
   if (calls.length > 0) return startTools(context, calls, rules, isCutOff ? cutOff : undefined);
   const text = textOf(message.content);

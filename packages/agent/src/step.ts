@@ -1,6 +1,9 @@
 /**
- * One job of an agent: it takes the results of tools, calls the model at most once, and ends with one command that stores the reply and
- * starts its tools together. A crash can therefore repeat a model call, but never start a tool twice.
+ * Handles one job of an AI agent. The agent is a BPMN ad-hoc sub-process whose elements are the model's tools, and the broker creates a job
+ * for it at the start and after tools have ended. The job collects their results, calls the model at most once, and ends with one command
+ * that both stores the reply and starts its tools. A crash can therefore repeat a model call, but never start a tool twice.
+ *
+ * The "window" is the part of the conversation that is sent to the model.
  */
 import { backoffMs, type Job, NonRetryable, type Outcome, outcome, type Timing } from '@millrace/worker';
 import type { LanguageModel } from 'ai';
@@ -16,14 +19,14 @@ import { type Collected, readCollected, takeResults } from './tool-results.ts';
 import { type AdHocElement, type Tool, toolsOf } from './tools.ts';
 import { sentOf, storable, tokensOf } from './window.ts';
 
-/** Rate limits in a row that cost no retry: about a day of them, which outlasts a daily quota. */
+/** How many consecutive rate-limit errors use up no retry of the job. Their waits add up to about a day, which outlasts a daily quota. */
 const RATE_LIMITS_MAX = 2_000;
 /** Waits after rate limits, in milliseconds. */
 const RATE_LIMIT_BACKOFF = { baseMs: 2_000, factor: 2, ceilingMs: 60_000 } as const;
 /** Characters of a refusal in the message of a failure. The transcript has all. */
 const REFUSAL_LENGTH_MAX = 500;
 
-/** Everything about an agent that its job does not say. */
+/** The agent's configuration, from options in code or from the settings of a diagram. */
 export interface Plan {
   readonly model: LanguageModel;
   readonly settings: ModelSettings;
@@ -111,7 +114,7 @@ function windowFor({ conversation, windowTokens = Infinity }: AgentContext, plan
   return sentOf(conversation.messages, plan.window, Math.min(plan.windowTokens, windowTokens));
 }
 
-/** Halves the window. Undefined: the model would be sent no less. */
+/** Halves the window. Returns undefined if the window cannot get any smaller. */
 function withSmallerWindow(context: AgentContext, plan: Plan): AgentContext | undefined {
   const tokens = tokensOf(windowFor(context, plan));
   const next = { ...context, windowTokens: Math.ceil(tokens / 2) };
@@ -132,7 +135,7 @@ function afterError(job: Job, plan: Plan, context: AgentContext, error: unknown,
   if (kind === 'too-long') {
     const smaller = withSmallerWindow(context, plan);
     if (smaller !== undefined) return again(job, smaller, `The window is shortened. ${message}`);
-    // Whatever fixes this may leave room for the whole window.
+    // Reset the reduced window size: whatever resolves the incident may leave room for the full window.
     const { windowTokens: _, ...unlimited } = context;
     const remedy = 'The window cannot be shorter. Shorten instructions, prompt or tools, lower maxOutputTokens, or use a larger model';
     return incident(job, unlimited, `${message}. ${remedy}`);
@@ -160,14 +163,17 @@ function outcomeOf(job: Job, plan: Plan, decision: Decision): Outcome {
   return outcome.complete({ ...stateOf(job, context), agent }, { ...result, completionConditionFulfilled: true });
 }
 
-/** Emptying the collection loses nothing: a result that arrives meanwhile replaces the job, and this outcome is rejected. */
+/**
+ * The variables to store. Overwriting `toolCallResults` loses nothing: if a tool's result arrives meanwhile, the broker replaces the job
+ * and rejects this outcome.
+ */
 function stateOf(job: Job, context: AgentContext, left: readonly Collected[] = []): object {
   return { ...contextVariables(job, context), toolCallResults: left };
 }
 
 /**
- * Stores the conversation and gets the job again. A completed job that starts no tool would have no successor, so this is a failure
- * that costs no retry. The limits on model calls and on rate limits bound it, and so does the smallest window.
+ * Stores the conversation and has the job delivered again. Completing a job without starting a tool would create no further job, so this
+ * fails the job without using a retry. The loop ends at the limit on model calls, at `RATE_LIMITS_MAX`, or at the smallest window.
  */
 function again(job: Job, context: AgentContext, reason: string, backoff = 0): Outcome {
   return outcome.fail(reason, { retries: Math.max(1, job.retries), backoff, variables: stateOf(job, context) });

@@ -1,6 +1,7 @@
 /**
- * How a conversation lies in variables. The log records a variable whole at each change, so the older messages of a long conversation
- * go into parts that are written once: `agentContext1`, `agentContext2` and so on. `agentContext` stays a valid, shorter conversation.
+ * Stores an agent's conversation in process variables, and loads it again. The broker's log records the entire variable at each change, so
+ * the older messages of a long conversation move into parts that are written once: `agentContext1`, `agentContext2` and so on.
+ * `agentContext` itself stays a valid, shorter conversation.
  */
 import { type Job, NonRetryable } from '@millrace/worker';
 import { type AgentContext, type Message, readContext } from './conversation.ts';
@@ -33,7 +34,8 @@ export function contextVariables(job: Job, unlimited: AgentContext): Readonly<Re
   const { messages } = context.conversation;
   const parts = context.state === 'READY' ? [] : partsOf(messages);
   if (parts.length === 0) return { agentContext: context };
-  // With the task's option `fetch`, parts would never come back. The next job shows whether they do.
+  // If the task's option `fetch` limits the job's variables, parts would never come back. So write an empty part first, and split only once
+  // a job arrives with it.
   if (!(partName(0) in job.variables)) return { agentContext: context, [partName(0)]: [] };
 
   const before = ownParts(job);
@@ -55,11 +57,14 @@ export function contextVariables(job: Job, unlimited: AgentContext): Readonly<Re
 function ownParts({ variables, elementInstanceKey }: Job): readonly unknown[] {
   const stored = readContext(variables['agentContext']);
   const count = stored?.elementInstanceKey === elementInstanceKey ? (stored.conversation.parts?.count ?? 0) : 0;
-  // One more than there can be is enough to find a missing one.
+  // A job cannot have more parts than variables. Capping a wrong count at that number still reveals a missing part.
   return Array.from({ length: Math.min(count, Object.keys(variables).length) }, (_, index) => variables[partName(index)]);
 }
 
-/** Further messages leave the parts as they are. The last reply is in none, because its results are still to come. */
+/**
+ * Splits the older messages into parts, such that appending messages never changes an existing part. The last reply is in no part, because
+ * its tool results are still to come.
+ */
 function partsOf(messages: readonly Message[]): readonly (readonly Message[])[] {
   const parts: (readonly Message[])[] = [];
   const lastReply = messages.findLastIndex(({ role }) => role === 'assistant');

@@ -1,4 +1,4 @@
-/** Asks a provider for a stream, and puts together the reply that it would have given at once. */
+/** Calls a model in streaming mode, passes its text on piece by piece, and assembles the reply that a plain call would have returned. */
 
 import type { LanguageModelMiddleware } from 'ai';
 import { isObject } from './conversation.ts';
@@ -59,7 +59,7 @@ function write(part: WrittenPart, open: Map<string, Written>, content: RawReply[
   if (part.providerMetadata !== undefined) written.providerMetadata = part.providerMetadata;
 }
 
-/** What `endingOf` reads of a whole response, from a chunk of either protocol of OpenAI. */
+/** Rebuilds, from a stream chunk of either OpenAI protocol, the fields of a response body that show a refused or incomplete reply. */
 function bodyOf(chunk: unknown): object | undefined {
   if (!isObject(chunk)) return undefined;
   if (isObject(chunk['response'])) return chunk['response'];

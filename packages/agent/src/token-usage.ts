@@ -5,8 +5,8 @@ import { asText } from './json.ts';
 import { BYTES_PER_TOKEN } from './window.ts';
 
 /**
- * A server of chat completions counts a stream only on request. `@ai-sdk/openai-compatible` has no option of a call for that, so this
- * derives a model with its `includeUsage`. Undefined for other models, and if the user has decided.
+ * A chat completions server reports the tokens of a stream only on request. `@ai-sdk/openai-compatible` has no per-call option for that, so
+ * this derives a model with `includeUsage` set. Returns undefined for other models, and if the user has set that option.
  */
 export function askingForUsage<Model extends object>(model: Model): Model | undefined {
   const { config } = model as { readonly config?: unknown };

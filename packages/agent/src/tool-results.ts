@@ -1,4 +1,7 @@
-/** Moves what tools and event sub-processes have put into `toolCallResults` into the conversation. */
+/**
+ * Moves the results of an agent's tools and event sub-processes into its conversation. The ad-hoc sub-process collects them in the variable
+ * `toolCallResults`.
+ */
 import { NonRetryable } from '@millrace/worker';
 import { type AgentContext, isObject, type Message, type ToolCall, type ToolResult, textContent } from './conversation.ts';
 import { asText, shortened } from './json.ts';
@@ -23,7 +26,7 @@ export function readCollected(value: unknown, elementId: string): readonly Colle
   );
 }
 
-/** The conversation with the results so far, and the events that have to wait for the others. */
+/** The conversation with the results so far. `left` has the results of events, which are held back until all running tools have ended. */
 export interface Taken {
   readonly context: AgentContext;
   readonly left: readonly Collected[];

@@ -61,7 +61,7 @@ export function checkCall(tools: ReadonlyMap<string, Tool>, { id, name, argument
   if (tool === undefined)
     return `There is no tool '${name}'. ${tools.size === 0 ? 'Answer without tools.' : `The tools are: ${[...tools.keys()].join(', ')}.`}`;
   if (!isObject(given)) return 'The tool did not run, because its arguments are not a JSON object. Call it again.';
-  // A description can make the model use an argument's name in the diagram.
+  // Also accept an argument under its original name in the diagram, which the model may have taken from a description.
   const names = new Map([...tool.renamed].map(([described, member]) => [member, described]));
   const entries = Object.entries(given)
     .map(([key, value]) => [names.get(key) ?? key, value] as const)

@@ -1,10 +1,13 @@
-/** Keeps long conversations small: what a model is sent, and what the variable holds. */
+/**
+ * Keeps an agent's long conversation small. It chooses the "window", the recent messages that the model is sent, and removes the oldest
+ * messages from the process variable that stores the conversation.
+ */
 import { type AgentContext, type Message, textContent, textOf } from './conversation.ts';
 import { asText, shortened } from './json.ts';
 
 /** Size from which the oldest messages are removed from the variable, in bytes. A job with its variables may have 4 MiB. */
 const STORED_BYTES_MAX = 1024 * 1024;
-/** What is left of them then, in bytes. A removal rewrites all that is stored, so it makes room for many turns. */
+/** The size of the messages after such a removal, in bytes. A removal rewrites all stored messages, so it makes room for many turns. */
 const KEPT_BYTES_MAX = 0.75 * STORED_BYTES_MAX;
 /** Tokenizers differ by model. English prose has about 4 bytes a token; JSON, code and Chinese have fewer. */
 export const BYTES_PER_TOKEN = 3;
@@ -49,7 +52,7 @@ function countWithin(messages: readonly Message[], bytesMax: number): number {
 export function sentOf(transcript: readonly Message[], size: number, tokensMax: number): readonly Message[] {
   const messages = transcript.filter((message) => message.role !== 'assistant' || message.failure === undefined);
   const fitting = countWithin(unpinned(messages), tokensMax * BYTES_PER_TOKEN);
-  // The model has not seen what follows its last reply, so none of that is left out for its tokens.
+  // The model has not yet seen the messages after its last reply, so the token limit must not drop any of them.
   const unseen =
     messages.length -
     1 -

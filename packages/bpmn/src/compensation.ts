@@ -1,4 +1,7 @@
-/** Finds compensation that would not do what its code says: it undoes nothing, never runs, or lacks its variables. */
+/**
+ * Checks the compensation in a process that was built in code, and rejects compensation that would undo nothing, never run, or lack its
+ * variables. A "step" is an element of the builder, a "block" is a process or sub-process, and a "pass" is one iteration of a `forEach`.
+ */
 import type { Boundary, Step } from './steps.ts';
 
 /** A compensation handler, as seen from a block around it. */

@@ -1,4 +1,7 @@
-/** Turns nested steps into the flat graph of BPMN: elements, joining gateways and sequence flows. */
+/**
+ * Writes a process that was built in code as BPMN XML. It turns the builder's nested steps into BPMN's flat graph of elements, joining
+ * gateways and sequence flows.
+ */
 import { handlersOf, refuseFaultyCompensation } from './compensation.ts';
 import { isConnected } from './endings.ts';
 import { refuseRivals } from './event-steps.ts';
@@ -28,7 +31,7 @@ export function writeDefinitions(process: Element, start: Element, steps: readon
   const attributes = { id: process.id, name: process.name, isExecutable: 'true' };
   const id = file.freeId(`${process.id}-definitions`);
   const parts = [xml('bpmn:process', attributes, ...content), ...file.roots.values()];
-  // Any change of a file makes a new version at its deployment.
+  // Declare Millrace's namespace only if it is used: any change of the file would deploy as a new version of the process.
   const extension = parts.some(usesExtension) ? 'urn:millrace:bpmn:1' : undefined;
   const root = xml('bpmn:definitions', { ...NAMESPACES, 'xmlns:millrace': extension, id }, ...parts);
   return { text: `<?xml version="1.0" encoding="UTF-8"?>${xmlText(root)}`, called: [...file.called] };
@@ -50,7 +53,7 @@ function idsOf(steps: readonly Step[]): string[] {
 /** What all scopes of a file share: ids, messages, signals and errors. */
 class Definitions {
   readonly #ids = new Set<string>();
-  /** By wanted id: the last number that it got. */
+  /** For each requested id, the last numeric suffix that was used to make it unique. */
   readonly #counts = new Map<string, number>();
   readonly roots = new Map<string, Xml>();
   readonly called = new Set<object>();
@@ -173,7 +176,8 @@ class Scope {
     if (body === undefined) return this.#add(element, before);
     const start = this.#unnamed('startEvent', `${element.id}-start`);
     const content = new Scope(this.#file).write({ ...trigger?.event, ...start }, body, `${element.id}-end`);
-    // By Zeebe's rules, a cancelled block forgets its completed steps, and the errors of an interruption skip the blocks around it.
+    // Two extensions override Zeebe's rules. Without `keepCompensation`, the completed steps of a cancelled sub-process cannot be
+    // compensated. Without `propagateErrors`, enclosing sub-processes cannot catch the errors of an interrupting event sub-process.
     const keeps = !trigger && !element.detail && handlersOf(body).length > 0;
     const passes = trigger?.isInterrupting === true && !this.#isProcess;
     const extensions = keeps || passes ? [xml(keeps ? 'millrace:keepCompensation' : 'millrace:propagateErrors')] : undefined;
@@ -198,19 +202,24 @@ class Scope {
     const { from } = this.#add(gateway, [before]);
     if (gateway.tag === 'eventBasedGateway')
       refuseRivals(paths.flatMap(({ steps: [first] }) => (first?.element.signal ? first.element : [])));
-    // The layout puts the first way out in the main row. The default flow has no rank among the conditions, so it may go first.
+    // The layout draws a gateway's first outgoing flow in the main row. If only the default path continues, put it first. That does not
+    // change the order in which conditions are tried.
     const goesOn = ({ isDefault, steps }: Path) => isDefault === true && steps.at(-1)?.element.tag !== 'endEvent';
     const isOnlyWayOn = paths.every((path) => path.isDefault || path.steps.at(-1)?.element.tag === 'endEvent');
     const ordered = isOnlyWayOn ? paths.toSorted((a, b) => Number(goesOn(b)) - Number(goesOn(a))) : paths;
-    // A flow is written when its target is known. Its place is kept, because conditions are tried in the order of the file.
+    // A flow is written only when its target is known, so reserve its position now: conditions are tried in the order of the file.
     const tails = ordered.map(({ steps, ...path }) => this.#branch(gateway.tag, this.#placed({ ...path, from }), steps));
-    // An inclusive join would also wait for the step of a boundary event before it, and for a path beside it that can come round a loop.
+    // A standard inclusive join waits for every token that could still reach it. That includes the activity of an enclosing
+    // non-interrupting boundary event, and a parallel path that can come round a loop. `joinBranches` limits it to its own split.
     const isAtRisk = gateway.tag === 'inclusiveGateway' && /nonInterrupting|loop.*(parallel|inclusive)/.test(this.#around.join());
     const extensions = isAtRisk ? [xml('millrace:joinBranches', { split: gateway.id })] : undefined;
     return this.#join(gateway.tag === 'eventBasedGateway' ? 'exclusiveGateway' : gateway.tag, gateway.id, tails, extensions);
   }
 
-  /** No join waits for a branch that ends, so the next round of a loop can begin it again while it runs. */
+  /**
+   * Writes one branch. No join waits for a branch that ends, so the next round of a loop can start it again while it still runs. Such a
+   * branch may get its own sub-process, which keeps the tokens of the rounds apart.
+   */
   #branch(kind: string, first: Tail, steps: readonly Step[]): Tail | undefined {
     const overlaps = !isConnected(steps) && /loop.*(inclusive|parallelGateway$)/.test([...this.#around, kind].join());
     // The event must stay directly behind its gateway.

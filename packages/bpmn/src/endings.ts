@@ -1,11 +1,11 @@
-/** Finds a parallel join that would wait for ever, because one of its branches can end before it. */
+/** Checks a process that was built in code for a parallel join that would wait for ever, because one of its branches can end before it. */
 import type { Path, Step } from './steps.ts';
 import { warn } from './warn.ts';
 
 /** What can become of the token that enters some steps. */
 interface Fates {
   readonly arrives: boolean;
-  /** An end event that takes it while the rest of the scope goes on. */
+  /** The id of an end event that can consume the token while the rest of the scope goes on. */
   readonly endsAt: string | undefined;
 }
 
@@ -27,7 +27,7 @@ function* endlessJoins(steps: readonly Step[], isRescuedAround = false): Generat
   const isInterrupted = steps.some(({ trigger }) => trigger?.isInterrupting && !trigger.event.error);
   for (const step of steps) {
     const { element, boundaries = [], body = [], paths = [], loop, undo, trigger } = step;
-    // A block is interrupted only once.
+    // A scope is interrupted only once, so no other event sub-process can end the body of an interrupting one.
     const isRescued = isRescuedAround || (isInterrupted && !trigger?.isInterrupting);
     const isParallel = element.tag === 'parallelGateway';
     const isStopped = isRescued || (isParallel && paths.some((path) => alwaysStops(path.steps)));
@@ -36,7 +36,7 @@ function* endlessJoins(steps: readonly Step[], isRescuedAround = false): Generat
     if (end !== undefined && !isStopped) yield { gateway: element.id, end };
     const isCancelled = boundaries.some(({ event, isInterrupting, steps: own }) => !event.error && (isInterrupting || alwaysStops(own)));
     yield* endlessJoins(body, isRescued || isCancelled);
-    // A handler runs when the blocks around its step may be over.
+    // A compensation handler may run after the scopes around its step have ended, so their timers and messages cannot end it.
     if (undo) yield* endlessJoins(undo.steps);
     for (const branch of [...possible(step), ...boundaries, ...(loop ? [loop] : [])]) yield* endlessJoins(branch.steps, isStopped);
   }

@@ -1,6 +1,9 @@
-/** Tells the common forms of FEEL from other text. The broker has the whole grammar. */
+/**
+ * Guesses whether a string is a FEEL expression, for builder options that take either a variable's name or an expression. It recognizes
+ * only the common forms. The broker has the full grammar.
+ */
 
-/** Words that come in equal numbers. */
+/** Keywords that must occur equally often in a valid expression, such as `if` and `then`. */
 const PAIRS = [
   [['if'], ['then']],
   [['then'], ['else']],

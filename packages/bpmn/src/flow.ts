@@ -1,4 +1,7 @@
-/** The typed builder: each method returns a new flow with one more step. */
+/**
+ * The typed builder for BPMN processes in code. Each method returns a new flow with one more step, and its type parameters track the
+ * variables and job types so far. A "block" is a process or sub-process, and a "pass" is one iteration of a `forEach`.
+ */
 
 import * as events from './event-steps.ts';
 import { checkLoopVariables } from './loop-variables.ts';

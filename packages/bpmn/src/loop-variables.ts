@@ -1,4 +1,7 @@
-/** Finds a `forEach` whose result depends on whether one pass sees what another has written, and which does not say so. */
+/**
+ * Checks how a `forEach` (a multi-instance sub-process) uses variables. It finds loops whose result depends on whether one "pass", or
+ * iteration, sees what another has written. The option `shared` lists the variables that a pass writes outside of itself.
+ */
 import type { ForEachOptions } from './options.ts';
 import { inScope } from './overlapping-runs.ts';
 import type { Element, Step } from './steps.ts';
@@ -26,7 +29,7 @@ export function checkLoopVariables(id: string, options: ForEachOptions<string, s
   warn('millrace-loop-variables', message);
 }
 
-/** The variables that a script computes from their former value, unless an earlier step has given them one of the pass. */
+/** The variables that a script task computes from their own former value, except those that an earlier step of the pass has set. */
 function updatedByScripts(steps: readonly Step[], given: ReadonlySet<string> = new Set()): string[] {
   const own = new Set(given);
   return inScope(steps).flatMap((step) => {

@@ -1,6 +1,7 @@
 /**
- * Options that take the name of a variable or a FEEL expression. A variable may have any name, which FEEL and Zeebe's
- * mappings cannot always say. Then an attribute of Millrace's extension stands beside Zeebe's, with the text as it was given.
+ * Writes the XML attributes for builder options that take either the name of a variable or a FEEL expression. A variable may have any name,
+ * but FEEL and Zeebe's mappings cannot express every name. In such a case, a `millrace:` attribute with the original string is written
+ * beside Zeebe's attribute.
  */
 import { isSurelyFeel, KEYWORDS } from './feel-syntax.ts';
 import { type Xml, xml } from './xml.ts';
@@ -12,13 +13,16 @@ const WORDS = /^\p{L}[\p{L}\p{N}_]*(?:-[\p{L}\p{N}_]+)*$/u;
 const LITERALS = ['null', 'true', 'false'];
 const REFUSED_TARGETS = [...LITERALS, 'function', 'if', 'then', 'else', 'for', 'between', 'instance', 'of'];
 
-/** The attribute `name` for a text that names a variable, or is an expression. `isExact`: the extension names it in any case. */
+/**
+ * The attribute `name` for a string that names a variable or is an expression. `isExact`: add the `millrace:` attribute even for a plain
+ * name.
+ */
 export function reading(name: string, text: string, isExact = false): Xml['attributes'] {
   if (text.trim().startsWith('=')) return { [name]: text.trim() };
   const exact = { [`millrace:${name}`]: text };
   const quoted = text.includes('`') ? '=null' : `=\`${text}\``;
   const isPlain = PLAIN.test(text) && !KEYWORDS.includes(text);
-  // Where a number makes sense and no variable has the name, `a-b` is a subtraction.
+  // These attributes can take a number, so `a-b` may mean a subtraction. The broker decides by whether a variable has that name.
   const maySubtract = text.includes('-') && (name === 'source' || name === 'outputElement');
   if ((isPlain || WORDS.test(text)) && !LITERALS.includes(text))
     return { [name]: isPlain ? `=${text}` : quoted, ...((isExact || maySubtract) && exact) };
@@ -42,7 +46,7 @@ export function required(value: unknown, what: string): string {
 /** Undefined without inputs. */
 export function inputMapping(id: string, inputs: Readonly<Record<string, string>>): Xml | undefined {
   const mappings = Object.entries(inputs).map(([name, source], at) => {
-    // An expression sees the inputs before it, but a name means the variable of the process.
+    // In FEEL, an earlier input hides the process variable of the same name. But a plain name must mean the process variable.
     const isShadowed = Object.keys(inputs).slice(0, at).includes(source);
     return xml('zeebe:input', { ...reading('source', required(source, `the input '${name}' of '${id}'`), isShadowed), ...target(name) });
   });

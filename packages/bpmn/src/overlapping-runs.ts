@@ -1,8 +1,14 @@
-/** A join takes any token of its scope. So a branch that can run several times at once gets a scope for each run, if it has a join. */
+/**
+ * Keeps overlapping executions ("runs") of one branch of a process apart. A BPMN join takes any token of its scope, so it would mix the
+ * tokens of different executions. A branch that contains a join is therefore wrapped in a sub-process, which gives each its own scope.
+ */
 import { isConnected } from './endings.ts';
 import type { Boundary, Element, Step } from './steps.ts';
 
-/** The steps of the branch, in a sub-process if they need one. Throws RangeError if a `compensate` would lose its reach by that. */
+/**
+ * The steps of the branch, in a sub-process if they need one. Throws RangeError if they contain a `compensate`, which could not reach the
+ * steps outside of that sub-process.
+ */
 export function separateRuns(ownerId: string, steps: readonly Step[], unnamed: (tag: string, id: string) => Element): readonly Step[] {
   const all = inScope(steps);
   const split = all.find(isJoined);

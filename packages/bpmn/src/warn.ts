@@ -1,6 +1,6 @@
 /** Warnings about definitions that are valid, but may not do what their author expects. */
 
-// This package also runs in browsers, so it has the types of neither.
+// This package runs in Node and in browsers, so it is compiled without the global types of either.
 declare const process: { emitWarning?(message: string, options: { readonly code: string }): void } | undefined;
 declare const console: { warn(message: string): void };
 

@@ -1,7 +1,10 @@
-/** Lets the signal of a call end its wait for the stores. */
+/** Lets the abort signal of a client call end the wait for the payload codec, which may be calling a key store or an object store. */
 import { type CallOptions, MillraceError } from '@millrace/client';
 
-/** Rejects with CANCELLED at an abort. Stores take no signal, so work that has begun goes on, and `sweep` deletes what it leaves. */
+/**
+ * Rejects with CANCELLED when the signal aborts. The stores take no signal, so an upload that has begun goes on. The codec's garbage
+ * collection (`sweep`) later deletes the unused object.
+ */
 export function unlessAborted<T>(encode: () => Promise<T>, options: Pick<CallOptions, 'signal'> | undefined): Promise<T> {
   const signal = options?.signal;
   if (!signal) return encode();

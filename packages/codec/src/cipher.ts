@@ -1,4 +1,7 @@
-/** AES-256-GCM with a random nonce. */
+/**
+ * Encrypts and decrypts one value of the payload codec, with AES-256-GCM and a random nonce. The associated data binds the ciphertext to
+ * its `Seal`: the payload type, the key's id, and the subject (whose data it is, such as a customer).
+ */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { MEMBER, type Seal } from './envelope.ts';
 import { CodecError } from './errors.ts';

@@ -1,4 +1,8 @@
-/** Wraps the commands of a client that carry variables. */
+/**
+ * Applies the payload codec to a client: wraps each command that carries variables, to encode them on the way out and decode them on the
+ * way back. Encoding replaces a value with an "envelope", a JSON object that holds it encrypted ("sealed") or refers to it in an object
+ * store. Each "subject", such as a customer, has its own encryption key.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import {
   type ApiCodec,
@@ -22,7 +26,10 @@ type Job = string | JobDefinition<unknown, unknown, unknown> | undefined;
 type Send = (request: unknown, options?: CallOptions) => Promise<unknown>;
 /** Makes a session for one set of variables. */
 type Open = (tenantId?: string) => Session;
-/** Finishes the work on a copy that was made during the call, since a caller may change its objects as soon as it has the promise. */
+/**
+ * Encodes a request that was copied synchronously during the call. The copy is needed because a caller may change its objects as soon as it
+ * has the promise.
+ */
 type Prepared<T> = () => Promise<T>;
 
 /** Commands whose request has `variables`, itself or in one of {@link HOLDERS}. A decision reads its variables, and keeps none. */
@@ -42,7 +49,7 @@ const WITH_VARIABLES = [
   'completeUserTask',
 ] as const satisfies readonly (keyof Commands)[];
 const HOLDERS = ['activate', 'move', 'elements', 'result', 'activateElements', 'plan'];
-/** Members beside `variables` that the broker must match. */
+/** Members of a request that the broker must read, so they cannot be encrypted. They are checked for values that should be. */
 const KEYS = ['id', 'businessId', 'requestId', 'messageId', 'correlationKey', 'name', 'signalName', 'code', 'sequence', 'tags'];
 
 export function wrapCommands<C extends Commands>(client: C, open: Open): C {
@@ -113,7 +120,7 @@ function keysOf(request: Members): readonly string[] {
 function apiCodecOf(open: Open): ApiCodec {
   return {
     prepare(variables, around) {
-      // The contract has the tags of a run as `values`.
+      // The gRPC request has the tags of a run in the field `values`.
       const keys = keysOf({ ...around, code: around['errorCode'], tags: around['values'] ?? around['tags'] });
       return open(around['tenantId'] as string | undefined).prepare(variables, keys);
     },
@@ -134,7 +141,7 @@ function creating(send: Send, open: Open): Send {
   };
 }
 
-/** Checks the input as a worker will see it. Gives the job without its schema, which no envelope would fit. */
+/** Validates the input as a worker will see it. Returns the job without its schema, against which the client would reject the envelopes. */
 function prepareJob(job: Job, variables: object | undefined, open: Open): Prepared<Job> {
   if (typeof job !== 'object' || job?.input === undefined) return async () => job;
   const [session, input] = [open(), job.input];
@@ -211,7 +218,10 @@ function shapeOf(variables: object | undefined): string {
   return (stringifyJson(variables) ?? '').replaceAll(/"(?:data|object|sha256)":"[^"]*"/g, '');
 }
 
-/** Gives the envelopes that a schedule has if they hold the same values under the same keys, so that setting it again changes nothing. */
+/**
+ * Returns the envelopes that the schedule already has, if they hold the same values under the same keys. Each encryption differs, so
+ * setting an unchanged schedule again would otherwise count as a change.
+ */
 async function unchangedOr(variables: object | undefined, read: () => Promise<Schedule>, open: Open): Promise<object | undefined> {
   const shape = shapeOf(variables);
   if (variables === undefined || !shape.includes(`"${MEMBER}":`)) return variables;
@@ -227,7 +237,7 @@ async function unchangedOr(variables: object | undefined, read: () => Promise<Sc
 }
 
 function schedulesOf({ schedules }: Commands, open: Open): Commands['schedules'] {
-  /** A schedule of a deleted subject can still be paused: only reading its variables throws. */
+  /** If the subject's keys were deleted, the schedule can still be paused: only reading its variables throws. */
   const decoded = async <S extends Schedule>(schedule: S): Promise<S> => {
     try {
       return { ...schedule, variables: schedule.variables && (await open().open(schedule.variables)) };

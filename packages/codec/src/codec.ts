@@ -1,4 +1,7 @@
-/** Makes the codec that a client and a worker take. */
+/**
+ * Makes the payload codec that a client and a worker take. It encrypts ("seals") chosen variables with a key for each subject, such as a
+ * customer, and moves large values to an object store, so that the broker never sees them.
+ */
 import type { VariableCodec, Variables } from '@millrace/client';
 import { wrapCommands } from './client-commands.ts';
 import { INHERITED } from './envelope.ts';

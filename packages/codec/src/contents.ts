@@ -1,4 +1,8 @@
-/** Turns payloads into the fields of envelopes and back, with the stores. One instance serves one set of variables. */
+/**
+ * Turns the bytes of a value (the payload) into the fields of an "envelope", and back. An envelope is the JSON object that the codec sends
+ * in place of the value. Its content may be encrypted ("sealed") with the key of a subject, such as a customer, and is either inline or in
+ * an object store. One instance serves one set of variables.
+ */
 
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { decrypt, encrypt, KEY_BYTES } from './cipher.ts';
@@ -17,7 +21,7 @@ const digestOf = (content: Uint8Array): string => createHash('sha256').update(co
 
 export class Contents {
   readonly #settings: Settings;
-  /** They are not kept for longer, so that a deletion takes effect at once. */
+  /** Keys are cached only for this set of variables, so that deleting a subject's keys takes effect at once. */
   readonly #currentKeys = new Map<string, SubjectKey>();
   readonly #keys = new Map<string, Uint8Array>();
 
@@ -37,7 +41,7 @@ export class Contents {
     if (!isStored) return { ...fields, data: content.toString('base64') };
     await this.#settings.markStore?.();
     const object = await askStoreWithRetries('object', async () => {
-      // A store never gets an id twice, and a failed attempt may still be writing.
+      // Each attempt takes a new id: a store must never get an id twice, and a failed attempt may still be writing.
       const id = randomBytes(16).toString('hex');
       await this.#objectStore().put(id, content);
       return id;

@@ -1,4 +1,8 @@
-/** Recognizes variables that a codec has written before. See "Variables that are encoded already" in docs/reference/codec-format.md. */
+/**
+ * Recognizes variables that a codec has already encoded, such as those of an outbox row, so that they are not encoded twice. Such variables
+ * contain "envelopes": JSON objects that stand for an encrypted ("sealed"), offloaded or binary value. A sealed value belongs to a
+ * "subject", such as a customer. See "Variables that are encoded already" in docs/reference/codec-format.md.
+ */
 import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { escaped, type Fields, isEnvelopeFields, MEMBER, type Members, unescaped } from './envelope.ts';
 import { CodecError } from './errors.ts';
@@ -8,7 +12,10 @@ import { warnOnce } from './warning.ts';
 
 const PACKED_MEMBER = escaped(MEMBER);
 
-/** Returns packed variables as the broker would have them, if they have an envelope that is no data. Throws for a misplaced one. */
+/**
+ * `packed` is a JSON copy of the variables, in which the member name of each envelope is escaped. If they are already encoded, this returns
+ * them without the escapes; otherwise undefined. Throws for a sealed envelope of a subject that the variables do not name.
+ */
 export function asEncoded(packed: Members, subjects: Subjects): Members | undefined {
   let [hasEnvelope, isEncoded] = [false, false];
   const visit = (part: unknown, name: string, around: string | undefined): void => {

@@ -1,4 +1,9 @@
-/** Keeps sealed values out of the names of journal entries. See "Names of steps" in docs/reference/codec-format.md. */
+/**
+ * Keeps encrypted ("sealed") values out of the names in a job's journal, which records its durable steps, sleeps, waits and calls. The
+ * broker stores these names in plain text. So an entry whose name contains such a value is written under an alias, and its real name is
+ * encrypted into the entry's value. With the option `encrypt.texts`, every entry gets an alias. The key is that of the job's subject, such
+ * as a customer. See "Names of steps" in docs/reference/codec-format.md.
+ */
 import { randomBytes } from 'node:crypto';
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { parseJson, stringifyJson } from '@millrace/client/internal';
@@ -10,13 +15,16 @@ import type { Secrets } from './secrets.ts';
 import type { Settings } from './settings.ts';
 import { openTexts, textSealer } from './texts.ts';
 
-/** An earlier codec refuses this version. It would not find the step by its alias, and would run it again. */
+/** Begins the value of an aliased step. An older codec refuses version 2, as it must: it would miss the step, and run it again. */
 const HEAD = `[{"${MEMBER}":{"v":2}},`;
-/** Leaves room for the random part of an alias. */
+/** The longest redacted name that an alias shows. It leaves room for the alias's random suffix. */
 const SHOWN_LENGTH_MAX = 200;
 /** Begins the aliases of a journal in which all names are sealed. */
 const DIGEST_HEAD = `${MARK}:`;
-/** Of a step that only holds a name. No handler reaches it, because a journal has fewer entries. */
+/**
+ * A sleep, wait or call has no value that could hold its real name, so an extra "holder" step precedes it. This is the occurrence number of
+ * such a step. No handler reaches it, because a journal has fewer entries.
+ */
 const HOLDER_OCCURRENCE = 1_000_000;
 
 export class EntryNames {
@@ -24,9 +32,12 @@ export class EntryNames {
   readonly #secrets: Secrets;
   readonly #aliases = new Map<string, string>();
   readonly #names = new Map<string, string>();
-  /** The name in the journal that each entry had first. */
+  /** For each entry, by kind, occurrence and real name: the name under which it first appears in the journal. */
   readonly #firsts = new Map<string, string>();
-  /** The journal decides, not the option: a worker does not see open entries, and would open one again under another name. */
+  /**
+   * Whether every entry gets an alias. An existing journal decides this, not the option: a worker does not see pending sleeps, waits and
+   * calls, and would start them again under another name.
+   */
   #sealsAll: boolean | undefined;
 
   constructor(settings: Settings, secrets: Secrets) {
@@ -38,7 +49,7 @@ export class EntryNames {
     this.#sealsAll ??= false;
   }
 
-  /** If all names are sealed, it makes the aliases of new entries. Returns for each the steps that must precede it to hold its name. */
+  /** If all names are sealed, computes the aliases of new entries. Returns, for each entry, the holder steps that must precede it. */
   async prepare(entries: readonly NewJournalEntry[], subjectOf: () => string | undefined): Promise<readonly NewJournalEntry[][]> {
     const subject = (this.#sealsAll ?? this.#settings.sealsTexts) ? subjectOf() : undefined;
     this.#sealsAll ??= subject !== undefined;
@@ -55,7 +66,7 @@ export class EntryNames {
     return holders;
   }
 
-  /** The name for the journal. It does not wait, so that the sleep between two tries finds the alias of its step. */
+  /** The name to write to the journal. It is synchronous, so the backoff sleep between two tries of a step finds that step's alias. */
   aliasOf(entry: NewJournalEntry): string {
     const { kind, name } = entry;
     const [shown, sealsAll] = [this.#secrets.redact(name), this.#sealsAll === true];

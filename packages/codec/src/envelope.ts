@@ -1,8 +1,12 @@
-/** The fields of an envelope, and their checks. The format is in docs/reference/codec-format.md. */
+/**
+ * The fields of an "envelope", and their validation. An envelope is the JSON object `{ "millrace:codec": fields }` that the payload codec
+ * sends in place of a value that is binary, encrypted, or offloaded to an object store. An encrypted value names its "subject": the owner
+ * of the key, such as a customer. The format is in docs/reference/codec-format.md.
+ */
 import { CodecError } from './errors.ts';
 
 export const MEMBER = 'millrace:codec';
-/** The variable in which a call passes its subject on. No handler sees it. */
+/** The variable in which a job passes its subject on to a job or process that it calls. No handler sees it. */
 export const INHERITED = 'millrace:subject';
 export const OBJECT_ID = /^[0-9a-f]{32}$/;
 export const KEY_ID = /^[\w.-]{1,64}$/;
@@ -11,7 +15,7 @@ const SUBJECT_BYTES_MAX = 256;
 
 export type PayloadType = 'json' | 'bytes';
 
-/** What the associated data is made of. */
+/** The fields that AES-GCM authenticates as associated data. */
 export interface Seal {
   readonly type: PayloadType;
   readonly subject: string;
@@ -33,7 +37,7 @@ export function isSubject(text: unknown): text is string {
   return typeof text === 'string' && text !== '' && Buffer.byteLength(text) <= SUBJECT_BYTES_MAX && !/\p{Surrogate}/u.test(text);
 }
 
-/** An id becomes a part of a path. */
+/** Validates an object's id, because it becomes a part of a file path or an S3 key. */
 export function checkedObjectId(id: string): string {
   if (!OBJECT_ID.test(id)) throw malformed('its object has no valid id');
   return id;
@@ -67,7 +71,7 @@ function problemOf({ v, type, subject, key, data, object, size, sha256 }: Member
   return isSize && matches(OBJECT_ID, object) && matches(/^[0-9a-f]{64}$/, sha256) ? undefined : 'its reference is invalid';
 }
 
-/** Node's decoder skips what it does not know. */
+/** Checked here, because Node's decoder silently skips invalid characters. */
 function isBase64(text: unknown): boolean {
   if (typeof text !== 'string' || text.length % 4 !== 0) return false;
   const padding = text.endsWith('==') ? 2 : Number(text.endsWith('='));

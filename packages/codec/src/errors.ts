@@ -1,7 +1,7 @@
-/** The failures of the codec. */
+/** The errors of the payload codec, which encrypts variables and offloads large ones to an object store. */
 import { type ErrorCode, MillraceError } from '@millrace/client';
 
-/** Why a value cannot be written or read. Only `unavailable` can pass by itself. */
+/** Why a value cannot be written or read. Only `unavailable` is temporary. */
 export type CodecFailure =
   | 'malformed'
   | 'not-configured'
@@ -41,7 +41,7 @@ export class CodecError extends MillraceError {
   }
 }
 
-/** Whatever else a store throws may pass. */
+/** Calls a key store or an object store. Any error other than a `CodecError` counts as temporary, and becomes `unavailable`. */
 export async function askStore<T>(store: 'key' | 'object', call: () => Promise<T>): Promise<T> {
   try {
     return await call();

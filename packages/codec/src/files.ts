@@ -1,4 +1,4 @@
-/** Durable files, for the stores in folders. */
+/** File helpers with fsync, for the codec's key store and object store in local or mounted folders. */
 import { open, stat } from 'node:fs/promises';
 import { CodecError } from './errors.ts';
 

@@ -1,4 +1,13 @@
-/** A key store in a folder. Programs in other languages share it: see "Key stores" in docs/reference/codec-format.md. */
+/**
+ * A store of encryption keys in a folder. Each "subject" (whose data a key encrypts, such as a customer) has a subfolder with:
+ *
+ * - `1.key`, `2.key` and so on: its keys, of which the highest is current.
+ * - `*.use`: one file for each "use", a combination of subject variable, tenant and cluster for which its keys have encrypted data.
+ *   `millrace erase` reads them, so that it does not delete keys that another cluster needs.
+ * - `deleted`: a tombstone, once its keys are destroyed.
+ *
+ * The SDKs of all languages share this layout: see "Key stores" in docs/reference/codec-format.md.
+ */
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { link, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -11,7 +20,9 @@ import type { KeyStore, KeyUse, SubjectKey } from './stores.ts';
 
 const DELETED = 'deleted';
 const USE = '.use';
-/** A key folder that tests share sees a new cluster with each run. Further uses are noted as unknown. */
+/**
+ * Most uses per subject, since a folder that tests share sees ever new clusters. Beyond it, the empty use `{}` marks the list incomplete.
+ */
 const USES_MAX = 64;
 const KEY_FILE = /^[1-9]\d{0,14}\.key$/;
 
@@ -94,7 +105,7 @@ class SubjectFolder {
       if (isIncomplete && !names.includes(useFileOf('{}'))) await this.#writeUse('{}');
       if (count < USES_MAX) await this.#writeUse(text);
     } catch (error) {
-      // A program that may only read keys can still seal, and a deletion removes drafts.
+      // Recording a use is optional. A program with read-only access must still encrypt, and a concurrent deletion removes temporary files.
       if (!['EROFS', 'EACCES', 'EPERM', 'ENOENT'].includes(codeOf(error) ?? '')) throw error;
     }
   }
@@ -145,7 +156,7 @@ class SubjectFolder {
       // Unlike a rename, a link does not replace the key of a process that was first.
       await link(draft, this.#fileOf(id));
     } catch (error) {
-      // A deletion removes drafts, too.
+      // Another process may have created the key first, or a concurrent deletion may have removed the temporary file.
       if (codeOf(error) !== 'EEXIST' && !(await this.#isDeleted())) throw error;
     } finally {
       await rm(draft, { force: true });

@@ -1,4 +1,7 @@
-/** An object store in a folder. */
+/**
+ * An object store in a folder, for the large values that the payload codec keeps out of the broker. Each cluster that writes to it also
+ * leaves a "mark", so that the garbage collection of one cluster does not delete the objects of another.
+ */
 import { mkdir, opendir, readFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { checkedObjectId, OBJECT_ID } from './envelope.ts';
@@ -6,7 +9,9 @@ import { expectFolder, syncFolder, unlessMissing, writeDurably } from './files.t
 import { checkedIdentity } from './store-marks.ts';
 import type { SweepableStore } from './stores.ts';
 
-/** Begins the name of an empty folder for each cluster. In a common subfolder, only the first writer's user might be allowed to add one. */
+/**
+ * The prefix of a mark, which is an empty folder. Marks have no common subfolder, since only its creator might be allowed to write to it.
+ */
 const MARK = '.cluster-';
 
 /** Keeps objects as files of a folder, which must exist and be shared by all clients and workers. */

@@ -1,10 +1,13 @@
-/** Recognizes a value that a library has escaped, cut, spaced or put into another case. See "Texts" in docs/reference/codec-format.md. */
+/**
+ * Redacts a secret value from a message even if a library has escaped it, cut it, added spaces or changed its case. Only letters and digits
+ * are compared, and any 8 consecutive ones of the value (a "fragment") count as a match. See "Texts" in docs/reference/codec-format.md.
+ */
 
 /** Escapes are skipped, as are the characters that they stand for. */
 const ESCAPE_OR_LETTER = /%[\da-f]{2}|\\x[\da-f]{2}|\\u[\da-f]{4}|[\da-z]/gi;
-/** Letters and digits of a fragment. Only a whole value may have fewer than the most. */
+/** The length of a fragment is `max`. A value of `min` to `max` letters and digits is one fragment, and a shorter value is ignored. */
 const LETTERS = { min: 5, max: 8 };
-/** Longer values are prose, whose fragments any text has. */
+/** Longer values are probably prose, whose fragments would match almost any message. */
 const VALUE_LETTERS_MAX = 256;
 const FRAGMENTS_MAX = 500_000;
 

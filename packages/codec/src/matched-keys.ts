@@ -1,14 +1,17 @@
-/** Keeps sealed values out of the texts that the broker must match. See "Keys" in docs/reference/codec-format.md. */
+/**
+ * Keeps encrypted ("sealed") values out of identifiers such as ids, correlation keys and tags, here called "keys". The broker must compare
+ * these, so they are sent in plain text, and would leak the value. See "Keys" in docs/reference/codec-format.md.
+ */
 import { CodecError } from './errors.ts';
 import { isMembers } from './pack.ts';
 import { KEY_VALUE_LENGTH_MAX, type Secrets } from './secrets.ts';
 import type { Subjects } from './subjects.ts';
 import { warnOnce } from './warning.ts';
 
-/** A text or number, and the sealed name under which it stands. */
+/** A string or number that is to be encrypted, and the name of the member that causes its encryption. */
 export type SealedValue = readonly [value: string, name: string];
 
-/** Lists those of packed variables. `sealedName` is that of the member around them. */
+/** Lists the values to be encrypted in a JSON copy of variables. `sealedName` is the nearest enclosing member that is encrypted. */
 export function sealedValuesIn(packed: unknown, subjects: Subjects, sealedName?: string): readonly SealedValue[] {
   if (Array.isArray(packed)) return packed.flatMap((item) => sealedValuesIn(item, subjects, sealedName));
   if (isMembers(packed))
@@ -17,7 +20,7 @@ export function sealedValuesIn(packed: unknown, subjects: Subjects, sealedName?:
   return `${packed}`.length > KEY_VALUE_LENGTH_MAX ? [] : [[`${packed}`, sealedName]];
 }
 
-/** Throws for a certain match if it `refuses`, and warns of any other. `place` says what the keys are. */
+/** Throws if `refuses` is set and a key certainly contains a sealed value. Warns of any other match. `place` names the keys in messages. */
 export function checkKeys(
   keys: readonly string[],
   secrets: Secrets,

@@ -1,17 +1,21 @@
-/** Notes in a store that its objects are referred to from outside of the cluster. See "Marks" in docs/reference/codec-format.md. */
+/**
+ * Protects offloaded values that only an outbox row or a dead letter refers to. The codec's garbage collection (`sweep`) asks the cluster
+ * which objects are in use, and would miss these. So this writes a marker ("mark") into the object store, after which `sweep` requires the
+ * list of such references. See "Marks" in docs/reference/codec-format.md.
+ */
 import { stringifyJson } from '@millrace/client/internal';
 import type { ObjectStore } from './stores.ts';
 import { warnOfFailedMark } from './warning.ts';
 
-/** They stand among the identities of clusters. */
+/** The names of these marks. They are stored among the marks that identify the clusters which use the store. */
 export const OUTSIDE_MARKS = ['outbox-rows', 'dead-letters'] as const;
 type OutsideMark = (typeof OUTSIDE_MARKS)[number];
 
-/** An outbox finds the stores of so many objects that `encode` has returned last. */
+/** How many of the objects that `encode` has most recently returned are remembered for the outboxes. */
 const OBJECTS_MAX = 10_000;
 const REFERENCE = /"object":"([0-9a-f]{32})"/g;
 
-/** By the id of an object, oldest first. An outbox has no codec, and reads it. */
+/** For each such object's id, oldest first: the function that marks its store. It is global, because an outbox has no codec to ask. */
 const outboxMarkers = ((globalThis as Record<symbol, Map<string, () => Promise<void>> | undefined>)[
   Symbol.for('millrace.codec.outboxMarkers')
 ] ??= new Map());
@@ -40,7 +44,7 @@ export class OutsideMarks {
 
   #idsIn(encoded: object): readonly string[] {
     const text = (this.#store && stringifyJson(encoded)) ?? '';
-    // A part of a string would keep the whole text in memory.
+    // The id is copied, because a substring would keep the entire JSON text in memory.
     return Array.from(text.matchAll(REFERENCE), ([, id = '']) => Buffer.from(id, 'hex').toString('hex'));
   }
 

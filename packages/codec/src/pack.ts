@@ -1,6 +1,7 @@
 /**
- * The first, synchronous half of writing: it copies a value into the form that JSON would give it. Names are escaped, and binary
- * values and references become leaves that JSON writes as envelopes.
+ * The first, synchronous half of encoding a value: "packing" copies it into the form that JSON would give it. Binary and offloaded values
+ * become leaves that JSON writes as "envelopes", objects with the single member `millrace:codec`. User members of that name are escaped.
+ * The second half, which encrypts and uploads, is in `writer.ts`.
  */
 import { isUint8Array } from 'node:util/types';
 import { checkVariables, MillraceError } from '@millrace/client';
@@ -24,10 +25,10 @@ export class Binary {
   }
 }
 
-/** An envelope that is ready. */
+/** A finished envelope, which needs no further encryption or upload. */
 export class Written {
   readonly fields: Fields;
-  /** Of one that a handler passes on. */
+  /** Set if the envelope refers to an offloaded value that a handler passes on without having loaded it. */
   readonly reference: Reference | undefined;
 
   constructor(fields: Fields, reference?: Reference) {
@@ -47,12 +48,12 @@ export function isMembers(value: unknown): value is Members {
 
 /** Throws a `MillraceError` for what the client refuses without a codec, too. */
 export function pack(value: unknown, name = '', depth = 0): unknown {
-  // Once it is sealed, the client cannot see it.
+  // Refuse NaN and infinities here: once a value is encrypted, the client's own check cannot see them.
   if (typeof value === 'number' && !Number.isFinite(value)) checkVariables({ [name]: value });
   if (typeof value !== 'object' || value === null) return value;
   const reference = referenceOf(value);
   if (reference !== undefined) return new Written(reference.fields, reference);
-  // A copy of what `encode` has returned has these.
+  // The result of `encode` contains `Binary` leaves, and a copy of that result may be encoded again.
   if (value instanceof Binary) return value;
   if (isUint8Array(value)) return new Binary(value);
   if (depth > DEPTH_MAX)

@@ -1,4 +1,7 @@
-/** Opens the envelopes in one set of values. See "Reading" in docs/reference/codec-format.md. */
+/**
+ * Decodes one set of values: replaces each "envelope" by the value that it stands for. An envelope is a JSON object that holds binary or
+ * encrypted data, or refers to a value in an object store (a "reference"). See "Reading" in docs/reference/codec-format.md.
+ */
 import { parseJson } from '@millrace/client/internal';
 import { Contents } from './contents.ts';
 import { type Fields, fieldsOf, INHERITED, MEMBER, type Members, malformed, unescaped } from './envelope.ts';
@@ -8,13 +11,13 @@ import { leaveUnopened, standInFor } from './reference.ts';
 import type { Settings } from './settings.ts';
 import type { Subjects } from './subjects.ts';
 
-/** What becomes of an envelope with an object. */
+/** What to do with a reference: load its value, put a lazy placeholder in its position, or reject it as malformed. */
 type References = 'load' | 'stand-in' | 'refuse';
 
 /** An envelope, and where its value goes. */
 interface Place {
   readonly fields: Fields;
-  /** Of the nearest member. */
+  /** The name of the nearest enclosing member. */
   readonly name: string;
   readonly isInList: boolean;
   readonly holder: object;
@@ -40,7 +43,10 @@ export class Reader {
     return Object.fromEntries(read);
   }
 
-  /** `skipsErased`: a value in a list whose key is gone fails only when it is read. Such a list may have other subjects, too. */
+  /**
+   * With `skipsErased`, a list item whose key is deleted or missing throws only when it is accessed. The list may also have the data of
+   * other people, which must stay usable.
+   */
   async value(value: unknown, name: string, references: References, skipsErased = false): Promise<unknown> {
     const { root, places } = copyWithPlaces(value, name);
     for (const place of places) {
@@ -59,7 +65,7 @@ export class Reader {
     return root.value;
   }
 
-  /** Undoes `pack` and JSON. It asks no store. */
+  /** Restores the binary values in a JSON copy of a value. It calls no store: other envelopes become placeholders. */
   unpack(packed: unknown): unknown {
     const { root, places } = copyWithPlaces(packed, '');
     for (const place of places) {
@@ -70,7 +76,7 @@ export class Reader {
   }
 
   #standIn(place: Place): unknown {
-    // Another reader asks for the key again, which may be deleted by then.
+    // A new reader fetches the key again, because the key may have been deleted by the time of the load.
     const load = () => ofVariable(place.name, () => new Reader(this.#settings, this.#subjects).#open(place));
     return standInFor({ fields: place.fields, load }, place.name);
   }
@@ -99,7 +105,7 @@ function copyWithPlaces(given: unknown, ownName: string): { root: { value: unkno
   const root = { value: given };
   const visit = (holder: object, key: string | number, value: unknown, name: string, isInList: boolean): void => {
     if (typeof value !== 'object' || value === null) return;
-    // The result of `encode` has these until it is written as JSON.
+    // The result of `encode` has these classes in place of envelopes, until it is written as JSON.
     if (value instanceof Written || value instanceof Binary) return visit(holder, key, value.toJSON(), name, isInList);
     // A member named `__proto__` exists already, so this sets no prototype.
     const put = (part: unknown): void => void Reflect.set(holder, key, part);

@@ -1,4 +1,7 @@
-/** Stands for a stored value that a handler has not loaded. */
+/**
+ * Lazy placeholders for values that the payload codec has offloaded to an object store. A handler can pass a placeholder on as it is, or
+ * fetch its value with `load`. An "envelope" is the JSON object that the broker has in place of an offloaded or encrypted value.
+ */
 import type { Fields } from './envelope.ts';
 import { CodecError } from './errors.ts';
 
@@ -8,13 +11,13 @@ export interface Reference {
   load(): Promise<unknown>;
 }
 
-/** A program may hold the ES module and the CommonJS one. */
+/** A global symbol, because a program may load both the ES module and the CommonJS build of this package. */
 const REFERENCE = Symbol.for('millrace.codec.reference');
 
-/** The worker has the same mark, for lists and objects with members that throw when they are read, and for their getters. */
+/** Marks a list or object with members that throw when read, and also their getters. The worker package uses the same symbol. */
 const UNOPENED = Symbol.for('millrace.unopened');
 
-/** Makes a member throw the reason why its envelope does not open. Its list or object can still be passed on. */
+/** Makes reading a member throw `reason`, because its envelope cannot be decrypted. The list or object can still be passed on. */
 export function leaveUnopened(holder: object, key: string | number, fields: Fields, reason: CodecError): void {
   const refuse = (): never => {
     throw reason;
@@ -44,7 +47,7 @@ class StoredValue {
   }
 }
 
-/** Each use but passing it on throws, so that it is never taken for an empty value. */
+/** Makes a placeholder. Any use other than passing it on throws, so that it is never mistaken for an empty value. */
 export function standInFor(reference: Reference, name: string): unknown {
   const refuse = (): never => {
     const remedy = "Use 'await load(value)' of @millrace/codec, or name the variable in the task's 'fetch' or 'input'";

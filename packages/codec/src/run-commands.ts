@@ -1,9 +1,12 @@
-/** Wraps the calls of `client.runs` that return an input or a result. A retry copies the envelopes inside the broker. */
+/**
+ * Applies the payload codec to `client.runs`: the calls that return the input or result of a run (an enqueued job) decrypt and load it. A
+ * retry needs no encoding here, because the broker copies the run's encoded input.
+ */
 import type { Runs } from '@millrace/client';
 import { MEMBER } from './envelope.ts';
 import type { Session } from './session.ts';
 
-/** Opens an input or a result. A result may be nothing, or one value that was written as the variable `value`. */
+/** Decodes an input or a result. A result may also be absent, or be a single value, which is decoded as a variable named `value`. */
 export async function opened(given: unknown, session: Session): Promise<unknown> {
   if (typeof given !== 'object' || given === null) return given;
   if (!Array.isArray(given) && !(MEMBER in given)) return session.open(given);
@@ -16,7 +19,7 @@ async function openedEach(outputs: unknown, session: Session): Promise<unknown> 
 }
 
 export function runsOf(runs: Runs, open: () => Session): Runs {
-  /** A run of a deleted subject can still be canceled: only reading its data throws. */
+  /** If a run's encryption key was deleted, the run can still be canceled: only reading its data throws. */
   const decoded = async <R extends { readonly input?: unknown; readonly result?: unknown; readonly outputs?: unknown } | undefined>(
     run: R,
   ): Promise<R> => {

@@ -1,5 +1,7 @@
 /**
- * An object store in Amazon S3 or a compatible service. It needs the package `@aws-sdk/client-s3`.
+ * An object store in Amazon S3 or a compatible service. It holds the large values that the payload codec keeps out of the broker, and needs
+ * the package `@aws-sdk/client-s3`. Each cluster that uses it leaves a "mark", an empty object, so that the garbage collection of one
+ * cluster does not delete the objects of another.
  *
  * @packageDocumentation
  */
@@ -45,7 +47,7 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
     );
   const client = new S3Client({
     forcePathStyle: config.endpoint !== undefined,
-    // The envelope has a digest, and many compatible services refuse the SDK's own.
+    // The codec checks its own SHA-256 digest of each object, and many compatible services refuse the SDK's default checksums.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: { connectionTimeout: CONNECT_MS_MAX, socketTimeout: SILENCE_MS_MAX },
@@ -91,7 +93,7 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
     clusterMarks: {
       async list() {
         const identities = new Set<string>();
-        // The marks of `folderStore` are folders, which end in a slash if the bucket is its mount or its copy.
+        // `folderStore` writes marks as folders, so they end in a slash if the bucket is mounted as such a store, or is a copy of one.
         for await (const { name } of listFrom(marks)) identities.add(name.replace(/\/$/, ''));
         return [...identities];
       },

@@ -1,28 +1,32 @@
-/** Keeps the sealed values that a job has opened out of its texts. See "Texts" in docs/reference/codec-format.md. */
+/**
+ * Remembers the encrypted ("sealed") values that a job has decrypted, and redacts them from its error messages and log lines, which the
+ * broker stores in plain text. It also finds them in "keys": identifiers such as ids and correlation keys, which cannot be encrypted. See
+ * "Texts" in docs/reference/codec-format.md.
+ */
 import { MEMBER } from './envelope.ts';
 import { Fragments, MARK } from './fragments.ts';
 
 /** Shorter values would match by chance. The result of a step has no name that says it is secret, and often has common words. */
 const LENGTH_MIN = 4;
 const RESULT_LENGTH_MIN = 8;
-/** So many characters at its beginning give a value away that was cut. */
+/** A truncated value is redacted too, if at least this many of its first characters appear. */
 const HEAD_LENGTH = 16;
-/** Bytes of a value that is recognized in Base64. */
+/** The sizes, in bytes, of values that are also recognized in their Base64 form. */
 const BASE64_BYTES = { min: 5, max: 256 };
 /** A key could contain a shorter value by chance, so that one counts only as the whole key. */
 const KEY_PART_LENGTH_MIN = 8;
 /** Longer values are not looked for in keys. */
 export const KEY_VALUE_LENGTH_MAX = 256;
-/** What a message may have escaped. */
+/** Characters that a message may have escaped. The parts of a value between them are therefore redacted separately. */
 const ESCAPED = /["'\\\p{Cc}]/u;
 
 export class Secrets {
   readonly #texts = new Set<string>();
   #longestFirst: readonly string[] = [];
   readonly #fragments = new Fragments();
-  /** The values that keep a name out of the journal, although they have no fragments. */
+  /** Values that `#fragments`, the fuzzy matcher, does not cover, and Base64 forms. `areIn` looks for exact occurrences of them. */
   readonly #whole = new Set<string>();
-  /** The names of values, by the form in which keys are compared with them. */
+  /** The variable name of each value, by the value's letters and digits in lower case, which is how keys are compared. */
   readonly #names = new Map<string, string>();
 
   /** A value without a name is the result of a step. */
@@ -55,7 +59,7 @@ export class Secrets {
     return this.#fragments.redact(this.#longestFirst.reduce(withoutBeginnings, whole));
   }
 
-  /** The name of a sealed value that a key has for certain. */
+  /** The variable name of a sealed value that the key certainly contains. */
   nameIn(key: string): string | undefined {
     const folded = foldedOf(key);
     for (const [value, name] of this.#names)
@@ -73,7 +77,10 @@ function foldedOf(text: string): string {
   return text.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
 }
 
-/** The characters that only the value decides, in both alphabets, and for each of its three places in a group of bytes. */
+/**
+ * The Base64 forms of a value inside longer data: in both alphabets, and at each of the three byte alignments. Characters that also depend
+ * on neighbouring bytes are left out.
+ */
 function base64FormsOf(value: string): readonly string[] {
   const length = Buffer.byteLength(value);
   if (length < BASE64_BYTES.min || length > BASE64_BYTES.max) return [];

@@ -1,4 +1,9 @@
-/** Reads and writes the values of one job, or of one call of the client. */
+/**
+ * Encodes and decodes the values of one job, or of one call of the client: variables, journal entries of durable steps, and messages.
+ *
+ * To "seal" is to encrypt with the key of a "subject", such as a customer, and to "open" is to decrypt. A sealed, binary or offloaded value
+ * travels as a JSON object, its "envelope". A "packed" value is a JSON copy that is not yet sealed or offloaded.
+ */
 import { checkVariables, type JobCodec, type JournalEntry, type NewJournalEntry } from '@millrace/client';
 import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { asEncoded } from './encoded-input.ts';
@@ -15,9 +20,9 @@ import { Subjects } from './subjects.ts';
 import { openTexts, type SealText, textSealer, warnOfPlainTexts } from './texts.ts';
 import { Writer } from './writer.ts';
 
-/** What has been written already, as by a worker that passes it to a client with a codec. Shared by all copies of the package. */
+/** Variables that are already encoded, which a worker may pass on to a client that has a codec too. All copies of the package share it. */
 const encoded = ((globalThis as Record<symbol, WeakSet<object> | undefined>)[Symbol.for('millrace.codec.encoded')] ??= new WeakSet());
-/** What such variables hide, for the keys that are sent with them later. */
+/** The plain values that are sealed in such variables. Ids and keys that are later sent with the variables are checked against them. */
 const sealedValues = new WeakMap<object, readonly SealedValue[]>();
 
 export class Session implements JobCodec {
@@ -120,13 +125,13 @@ export class Session implements JobCodec {
     };
   }
 
-  /** Packs the values of encoded variables. Their objects are checked and passed on, not uploaded a second time. */
+  /** Decodes and packs variables that were already encoded. Offloaded values are checked and passed on, not uploaded a second time. */
   async #reopened(variables: Members): Promise<Members> {
     const opened = await this.#reader().variables(variables, 'stand-in');
     if ((await load(opened)) !== opened) {
       const { keys, markStore } = this.#settings;
       await markStore?.();
-      // That notes the use of each key.
+      // Fetching the current key makes the key store record that this cluster uses it.
       for (const subject of this.#subjects.all()) await askStoreWithRetries('key', async () => keys?.current(subject));
     }
     return { ...(pack(opened) as Members), ...(INHERITED in variables && { [INHERITED]: variables[INHERITED] }) };
@@ -151,18 +156,18 @@ export class Session implements JobCodec {
     return written.flatMap((entry, at) => [...(holders[at] ?? []), entry]);
   }
 
-  /** The entry has packed values. */
+  /** Seals a new journal entry, whose values are packed. */
   async encodeEntry(entry: NewJournalEntry): Promise<NewJournalEntry> {
     const name = this.#names.aliasOf(entry);
     if (entry.kind === 'call') return { ...entry, name, variables: await this.#encodeCall(entry.variables) };
     if (entry.kind !== 'step') return { ...entry, name };
     const failure = entry.failure && { ...entry.failure, message: this.sealText(this.redact(entry.failure.message)) };
-    // The value of any other failure is the worker's mark, which says whether another try follows.
+    // Of failures, only a BPMN error has user data. The value of any other is the worker's flag that says whether another try follows.
     const hasData = failure === undefined || failure.type === 'BpmnError';
     const packed = hasData ? pack(this.unpack(parseJson(entry.value || 'null'))) : null;
     if (packed === null && name === entry.name) return { ...entry, failure };
     return ofVariable(name, async () => {
-      // A result has no name that could say whether it is secret.
+      // A step's result has no variable name that could say whether it is secret, so it is sealed whenever the job has a subject.
       const subject = this.#subjects.ofStep(packed);
       const value = packed === null ? entry.value : textOf(await new Writer(this.#settings, this.#subjects).value(packed, subject));
       if (name === entry.name || subject === undefined) return { ...entry, failure, value };
@@ -178,7 +183,7 @@ export class Session implements JobCodec {
       : textOf({ ...(await this.encode(variables)), [INHERITED]: subject });
   }
 
-  /** The result has a packed value. */
+  /** Opens a journal entry. The value of the returned entry is packed. */
   decodeEntry(written: JournalEntry): Promise<JournalEntry> {
     return ofVariable(written.name, async () => {
       let entry = await this.#names.reveal(written);
@@ -186,7 +191,7 @@ export class Session implements JobCodec {
         entry = { ...entry, failure: { ...entry.failure, message: await openTexts(this.#settings, entry.failure.message) } };
       if (!entry.value.includes(MEMBER) && !entry.value.includes(INHERITED)) return entry;
       const value = await this.#reader().value(parseJson(entry.value), '', 'load');
-      // The result of a process has all its variables.
+      // A called process returns all its variables, including the one that passed the subject to it.
       if (entry.kind === 'call' && isMembers(value)) Reflect.deleteProperty(value, INHERITED);
       return { ...entry, value: textOf(pack(value)) };
     });

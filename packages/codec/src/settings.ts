@@ -1,4 +1,6 @@
-/** The options of a codec, and their checks. */
+/**
+ * The options of the payload codec, and their checks. To "seal" a value is to encrypt it with the key of its subject, such as a customer.
+ */
 import { checkNames } from '@millrace/client/internal';
 import { OutsideMarks } from './outside-marks.ts';
 import type { KeyStore, ObjectStore } from './stores.ts';
@@ -34,16 +36,16 @@ export interface CodecOptions {
 
 export interface Settings {
   readonly store: ObjectStore | undefined;
-  /** Notes in the store that the writer's cluster uses it. It never rejects. */
+  /** Records in the object store that the writer's cluster uses it, so that no other cluster deletes its objects. It never rejects. */
   readonly markStore?: (() => Promise<void>) | undefined;
   readonly outsideMarks: OutsideMarks;
-  /** Infinite without a store. */
+  /** Larger values are offloaded to the object store. Infinite without a store. */
   readonly inlineBytesMax: number;
   readonly keys: KeyStore | undefined;
   readonly sealsTexts: boolean;
   /** The program has not chosen whether texts are sealed. */
   readonly warnsOfTexts: boolean;
-  /** In lower case. */
+  /** The names of the members to encrypt, in lower case. */
   readonly sealedNames: ReadonlySet<string>;
   readonly subjectName: string | undefined;
 }

@@ -1,4 +1,8 @@
-/** Tells the stores for whom they are written, so that `sweep` and `erase` can refuse those of others. */
+/**
+ * Records which cluster uses the codec's stores: as a "mark" with the cluster's identity in the object store, and as a "use" beside each
+ * encryption key. `millrace sweep` (which deletes unused objects) and `millrace erase` (which deletes keys) can then refuse to delete what
+ * another cluster needs.
+ */
 import type { WrappableClient } from '@millrace/client';
 import type { Settings } from './settings.ts';
 import type { KeyStore, ObjectStore } from './stores.ts';
@@ -6,10 +10,13 @@ import { warnOfFailedMark } from './warning.ts';
 
 /** Longest wait of a write for the identity of the cluster, in milliseconds. */
 const IDENTITY_MS_MAX = 3_000;
-/** A write after this time asks and marks again: a restore changes the identity, and an adoption removes the mark. In milliseconds. */
+/**
+ * After this many milliseconds, a write fetches the identity and marks the store again. A restore changes the identity, and `sweep --adopt`
+ * from another cluster removes the mark.
+ */
 const IDENTITY_KEPT_MS = 30_000;
 
-/** An identity becomes a part of a path. */
+/** Validates an identity, because it becomes a part of a file path or an S3 key. */
 export function checkedIdentity(identity: string): string {
   if (!/^[\w-]{1,64}$/.test(identity)) throw new TypeError(`Expected the identity of a cluster, but got '${identity}'`);
   return identity;
@@ -31,7 +38,9 @@ class Cluster {
     this.#client = client;
   }
 
-  /** Undefined with Zeebe. Only the first answer is awaited. */
+  /**
+   * The cluster's identity; undefined with Zeebe, which has none. Only the first request is awaited, later ones refresh in the background.
+   */
   identity(): Promise<string | undefined> {
     if (this.#identity === undefined) this.#identity = this.#ask();
     else if (performance.now() - this.#askedMs > IDENTITY_KEPT_MS)
@@ -56,10 +65,10 @@ class Cluster {
   }
 }
 
-/** Gives the sessions of one codec stores that mark themselves as they are written. */
+/** Adds the recording of marks and uses to the settings with which a job or a client call is encoded. */
 export class StoreMarks {
   readonly #settings: Settings;
-  /** By the addresses, which all clients of `with` share. */
+  /** Keyed by the client's array of addresses, which the clients derived by `client.with()` share. */
   readonly #clusters = new WeakMap<object, Cluster>();
 
   constructor(settings: Settings) {
@@ -71,7 +80,7 @@ export class StoreMarks {
     const cluster = client && this.#clusterOf(client);
     return {
       ...this.#settings,
-      // A store whose policy allows only objects still works, and the next write tries again.
+      // A failed mark only warns, so a store whose access policy forbids marks still works. The next write tries again.
       markStore: store?.clusterMarks && cluster && (() => cluster.mark(store).catch(warnOfFailedMark)),
       keys: keys?.noteKeyUse ? this.#notingKeys(keys, (tenantId ?? client?.tenantId) || undefined, cluster) : keys,
     };

@@ -1,4 +1,7 @@
-/** Where objects and keys are kept. Types only. */
+/**
+ * The interfaces of the payload codec's two stores. An object store holds large values that are kept out of the broker, and `sweep` is its
+ * garbage collection. A key store holds the keys that encrypt ("seal") values, by subject: whose data it is, such as a customer.
+ */
 
 /** Keeps large values. An id has 32 hexadecimal digits, and is never used twice. */
 export interface ObjectStore {
@@ -42,7 +45,7 @@ export interface SubjectKey {
   readonly key: Uint8Array;
 }
 
-/** For whom a subject's key has sealed values. What the writer did not know is absent. */
+/** Where a subject's key has been used, so that `millrace erase` can refuse keys that others need. Unknown fields are absent. */
 export interface KeyUse {
   /** The codec's option `subject`, such as `customerId`. */
   readonly subjectName?: string | undefined;
@@ -65,6 +68,6 @@ export interface KeyStore {
   delete(subject: string): Promise<number>;
   /** If it exists, the codec calls it before each `current`. It keeps each distinct use until the subject is deleted. */
   noteKeyUse?(subject: string, use: KeyUse): Promise<void>;
-  /** The noted uses. An empty one stands for all that were made before the first note. */
+  /** The recorded uses. An empty object among them means that the list is incomplete. */
   keyUses?(subject: string): Promise<readonly KeyUse[]>;
 }

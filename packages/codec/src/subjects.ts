@@ -1,4 +1,7 @@
-/** Which names are sealed, and for whom. See "The subject" in docs/reference/codec-format.md. */
+/**
+ * Decides which members the codec encrypts ("seals"), and with the key of which "subject": the owner of the data, such as a customer. The
+ * subject is normally the value of a configured variable, such as `customerId`. See "The subject" in docs/reference/codec-format.md.
+ */
 import { INHERITED, isSubject, MEMBER, type Members } from './envelope.ts';
 import { CodecError } from './errors.ts';
 import { isMembers } from './pack.ts';
@@ -6,7 +9,7 @@ import { Secrets } from './secrets.ts';
 import type { Settings } from './settings.ts';
 import { warnOnce } from './warning.ts';
 
-/** Remembers what one job came with. Outside of a job it stays empty. */
+/** Remembers the sealed values with which one job has arrived, so that its results are sealed alike. Outside of a job it stays empty. */
 export class Subjects {
   readonly #settings: Settings;
   readonly #arrived = new Map<string, Set<string>>();
@@ -24,8 +27,8 @@ export class Subjects {
   }
 
   /**
-   * The subject of a pass of a multi-instance activity, which also sees the list with all others: the only one that its variables name
-   * at their top. It takes them as the broker has them.
+   * The subject of one iteration of a multi-instance activity, which also sees the list with the subjects of all other iterations. It is
+   * the subject that the top-level variables name, if there is exactly one. `variables` are still encoded.
    */
   ofPass(variables: object): string | undefined {
     const { subjectName } = this.#settings;
@@ -59,7 +62,10 @@ export class Subjects {
     return this.#textOf(this.ofJob) ?? onlyOf(this.all());
   }
 
-  /** The subject of the result of a step, or of a text: its own, or else the job's. Of several, any is better than none. */
+  /**
+   * The subject for the result of a durable step, or for a message: the one that the result names, or else the job's. If the job has
+   * several, the first is taken, because that is safer than no encryption.
+   */
   ofStep(result?: unknown): string | undefined {
     const [only, own] = [this.only(), this.namedBy(result)];
     const ofJob = only ?? [...this.all()][0];
@@ -70,7 +76,7 @@ export class Subjects {
     return ofJob && (own ?? ofJob);
   }
 
-  /** The subject that a call passes on. A call does not fail for an invalid one, since it may need none. */
+  /** The subject that a job passes on to a job or process that it calls. An invalid one is left out, since the callee may need none. */
   ofCalls(): string | undefined {
     return this.ofJob === undefined || isSubject(subjectText(this.ofJob)) ? this.only() : undefined;
   }

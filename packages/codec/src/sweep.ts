@@ -1,4 +1,10 @@
-/** Deletes the stored objects to which nothing refers any more. */
+/**
+ * The garbage collection of the codec's object store: deletes the offloaded values to which nothing refers any more.
+ *
+ * A reference is a JSON "envelope" with the id of an object. It can be in the broker's state, in its history (the read model), or outside
+ * of the cluster, as in an outbox row. Writers leave "marks" in the store that name their cluster, or say that outside references exist.
+ * The sweep reads them, and refuses to delete objects that someone else may need.
+ */
 import { type Client, type Duration, MillraceError, parseDuration, type SearchResult } from '@millrace/client';
 import { checkNames } from '@millrace/client/internal';
 import { MEMBER } from './envelope.ts';
@@ -12,7 +18,7 @@ import { warnOfFailedMark } from './warning.ts';
 const AGE_MS_MIN = 3_600_000;
 /** A history that is further behind may lack references. In milliseconds. */
 const BEHIND_MS_MAX = 60_000;
-/** Messages come whole, and a page has a limit of bytes. */
+/** A search returns messages with all their variables, and a page is limited in bytes. */
 const MESSAGES_PER_PAGE = 4;
 const WITH_ENVELOPE = { $like: `*${MEMBER}*` };
 const ID = /\b[0-9a-f]{32}\b/g;
@@ -64,7 +70,7 @@ export async function sweep(client: Client, store: SweepableStore, options: Swee
   const ageMs = parseDuration(options.olderThan);
   if (!(ageMs >= AGE_MS_MIN)) throw new RangeError(`Expected an age of at least 1h, but got ${options.olderThan}`);
   const untilMs = Date.now() - ageMs;
-  // These come first: a row that is sent meanwhile is then found in the cluster.
+  // Read the outside references first: an outbox row that is sent meanwhile is then found in the cluster.
   const kept = await idsInTexts(checkedTexts(options.keep ?? []), EXPORTED_ID);
   const needed = await client.referencedObjects(ageMs);
   const shown = await idsInTexts(textsInHistory(client), ID);
@@ -139,7 +145,7 @@ function isOutside(mark: string): boolean {
   return OUTSIDE_MARKS.some((one) => one === mark);
 }
 
-/** Those of clusters. */
+/** The marks that name clusters. */
 async function marksOf(store: SweepableStore): Promise<readonly string[]> {
   return (await allMarksOf(store)).filter((mark) => !isOutside(mark));
 }
@@ -148,7 +154,10 @@ function allMarksOf({ clusterMarks }: SweepableStore): Promise<readonly string[]
   return askStore('object', async () => (await clusterMarks?.list()) ?? []);
 }
 
-/** It precedes a refusal, too: a cluster whose store another one has adopted shows so that it still runs. */
+/**
+ * Marks the store for this cluster if it has objects there. This happens even if the sweep is then refused: if another cluster has adopted
+ * the store, the renewed mark shows that this one still runs.
+ */
 async function markIfUsed(store: SweepableStore, own: readonly string[], { isKnown }: Signs): Promise<void> {
   const marks = await marksOf(store);
   const missing = own.filter((identity) => !marks.includes(identity));
@@ -187,7 +196,7 @@ async function* checkedTexts(texts: readonly string[] | AsyncIterable<string>): 
 async function idsInTexts(texts: AsyncIterable<string>, form: RegExp): Promise<ReadonlySet<string>> {
   const ids = new Set<string>();
   for await (const text of texts) {
-    // A part of a string would keep the whole text in memory.
+    // The id is copied, because a substring would keep the entire text in memory.
     for (const [id] of text.matchAll(form)) ids.add(Buffer.from(id, 'hex').toString('hex'));
   }
   return ids;

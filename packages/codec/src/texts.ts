@@ -1,4 +1,7 @@
-/** Seals a text as a whole: it becomes the JSON of an envelope. See "Sealed texts" in docs/reference/codec-format.md. */
+/**
+ * Encrypts ("seals") an entire error message or log line with the key of a subject, such as a customer. The text is replaced by an
+ * "envelope", a JSON object with the ciphertext. See "Sealed texts" in docs/reference/codec-format.md.
+ */
 import { Contents } from './contents.ts';
 import { fieldsOf, MEMBER, type Members } from './envelope.ts';
 import type { Settings } from './settings.ts';
@@ -7,7 +10,7 @@ import { warnOnce } from './warning.ts';
 /** Cuts a text after so many bytes, and seals it. */
 export type SealText = (text: string, bytesMax?: number) => string;
 
-/** The envelope of so many bytes fits the 10,000 characters of a message. */
+/** The envelope of this many bytes still fits the broker's limit of 10,000 characters for an error message. */
 const MESSAGE_BYTES_MAX = 6_000;
 const SEALED_TEXT = /\{"millrace:codec":\{(?:"\w+":(?:1|"(?:[^"\\]|\\.)*"),?){5}\}\}/g;
 
@@ -28,7 +31,7 @@ export async function openTexts(settings: Settings, text: string): Promise<strin
   return text.replace(SEALED_TEXT, () => opened.shift() ?? '');
 }
 
-/** Texts cannot be sealed by default, because programs read them. */
+/** Texts are not sealed by default, because existing programs read them. So the codec warns until the user has chosen. */
 export function warnOfPlainTexts(): void {
   const problem = 'A job with sealed values has sent an error or a log line in plain, with only the recognized values replaced';
   warnOnce('MILLRACE_CODEC_PLAIN_TEXT', `${problem}. Set encrypt.texts to true to seal such texts, or to false to keep them readable`);

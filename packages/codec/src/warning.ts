@@ -1,4 +1,4 @@
-/** Tells of what the codec cannot protect, and has no reason to refuse. */
+/** Process warnings for cases in which the payload codec cannot protect data, but which do not justify failing the call. */
 
 const warned = new Set<string>();
 

@@ -1,4 +1,9 @@
-/** Seals and stores one set of packed values. See "Writing" in docs/reference/codec-format.md. */
+/**
+ * The asynchronous half of encoding one set of values, which `pack.ts` has copied into JSON form. It encrypts ("seals") the configured
+ * members with the key of their subject, such as a customer, and offloads large values to an object store. Each such value becomes an
+ * "envelope" (`Written`), and an offloaded one is a "reference". `nearest` is always the value of the closest subject variable. See
+ * "Writing" in docs/reference/codec-format.md.
+ */
 import { checkVariables } from '@millrace/client';
 import { stringifyJson } from '@millrace/client/internal';
 import { Contents, type Payload } from './contents.ts';
@@ -11,9 +16,9 @@ import type { Subjects } from './subjects.ts';
 /** What JSON leaves out or writes as null. */
 const isAbsent = (value: unknown): boolean => value === undefined || value === null || typeof value === 'function';
 
-/** Each item of a longer list could not have an object of its own in reasonable time. */
+/** The longest list that is offloaded item by item. A longer one would need too many uploads. */
 const STORED_ITEMS_MAX = 1_000;
-/** Items are large if so many of them exceed the threshold. */
+/** A list is offloaded item by item only if this many of its average items together exceed the size threshold. */
 const LARGE_ITEMS = 16;
 
 export class Writer {
@@ -38,7 +43,10 @@ export class Writer {
     return Object.fromEntries(written);
   }
 
-  /** With a subject the value is sealed. `place` is a variable, or else the bytes above which the value is stored. */
+  /**
+   * Seals the value if it has a subject, and offloads it if it is too large. `place` is the size threshold in bytes, or 'variable' for an
+   * entire variable, which has the configured threshold and may be offloaded item by item.
+   */
   async value(
     packed: unknown,
     subject: string | undefined,
@@ -56,7 +64,7 @@ export class Writer {
     const payload = payloadOf(sealed);
     if (payload.bytes.length <= bytesMax) return sealed;
     const count = place === 'variable' && Array.isArray(packed) ? packed.length : 0;
-    // A multi-instance activity can run over a list that stays one.
+    // Offloading the items separately keeps the variable a list, so that a multi-instance activity can still iterate over it.
     if (count > 0 && count <= STORED_ITEMS_MAX && payload.bytes.length * LARGE_ITEMS > bytesMax * count) {
       const items: unknown[] = [];
       for (const item of packed as unknown[])
@@ -82,7 +90,7 @@ export class Writer {
     return payloadOf(await this.#sealMembers(await this.#withoutReferences(packed), nearest));
   }
 
-  /** `sweep` could not see a reference in a payload. */
+  /** Replaces references by their values. Hidden inside another envelope, they would be invisible to the store's garbage collection. */
   async #withoutReferences(packed: unknown): Promise<unknown> {
     if (!(packed instanceof Written)) return mapParts(packed, (part) => this.#withoutReferences(part));
     if (packed.reference === undefined) return packed;

@@ -1,4 +1,7 @@
-/** How the client program for @millrace/worker follows a plan of durable steps. */
+/**
+ * Part of the conformance program for @millrace/worker: performs the "plan" in a job's variables, a list of actions such as durable steps,
+ * sleeps and waits. docs/conformance.md says what each action does.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BpmnError, NonRetryable, StepFailed } from '@millrace/worker';

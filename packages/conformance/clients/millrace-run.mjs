@@ -1,4 +1,4 @@
-/** How the client program for @millrace/worker makes a call of the run handle. */
+/** Part of the conformance program for @millrace/worker: makes the client call on a run (result, retry or cancel) that a job asks for. */
 import { MillraceError } from '@millrace/client';
 
 const ENDS = { ABORTED: 'canceled', DEADLINE_EXCEEDED: 'timeout', NOT_FOUND: 'not found' };

@@ -165,7 +165,10 @@ def shown(outcome: object) -> dict:
 
 
 def use_of(job: Job, action: dict) -> Coroutine | None:
-    """Return the use of an action that is nothing more, as an operand of a race must be."""
+    """Return the SDK call for an action that is a single operation, or None.
+
+    `job.race` takes such calls directly as its operands.
+    """
     op, name, seconds, key = action["op"], action.get("name", ""), action.get("ms", 0) / 1_000, action.get("key")
     if op == "step":
         return make_step(job, action)

@@ -1,4 +1,7 @@
-/** How an attempt ends, and what it leaves for the next one. The rules are those of the worker protocol, "Attempts". */
+/**
+ * Conformance scenarios for worker SDKs: how an attempt at a job ends, and what it leaves for the next one. Each runs a worker program
+ * against a scripted gateway. The rules are those of the worker protocol, "Attempts".
+ */
 import type { Rpc, Script } from '@millrace/worker/testing';
 import { type Harness, JOB_REQUEST_RPCS, JOB_TYPE } from './harness.ts';
 import { failedChecks, INSTRUCTIONS, type Judgement, type Scenario } from './scenario.ts';
@@ -17,13 +20,13 @@ const OUTCOME_RPCS: readonly Rpc[] = ['CompleteJob', 'FailJob', 'ThrowError'];
 const jobsOf = (...instructions: readonly string[]): Script => ({
   jobs: instructions.map((variables) => ({ type: JOB_TYPE, count: 1, variables })),
 });
-/** One handler obeys by returning, the other by failing. */
+/** Two jobs whose handlers print `obeying`, wait until they are told to stop, and print `told`. Then one returns, and the other fails. */
 const obedient = jobsOf(INSTRUCTIONS.obey(false), INSTRUCTIONS.obey(true));
 
 const hasPrinted = (harness: Harness, word: string, times: number): Promise<boolean> =>
   harness.waitUntil(() => harness.timesPrinted(word) >= times, STEP_MS_MAX);
 
-/** The outcomes, with the retries that failures leave. A failure that leaves them as they are gives the job back, and is none. */
+/** The outcomes sent, with the retries that each failure leaves. A FailJob that uses no retry only gives the job back, and is skipped. */
 function outcomesOfOneJob(harness: Harness): readonly string[] {
   let retries = RETRIES;
   return harness.calls(OUTCOME_RPCS).flatMap(({ rpc, request }) => {
@@ -163,7 +166,7 @@ const duplicate: Scenario = {
   async judge(harness) {
     const { jobs } = harness.gateway;
     await harness.firstJobRequest();
-    // A push stream brings only what comes after it has opened.
+    // Give a push stream time to open, because it delivers only the jobs that are created afterwards.
     await harness.wait(LATE_OUTCOME_MS);
     const key = jobs.add(JOB_TYPE, INSTRUCTIONS.sleep(3_000));
     await harness.waitUntil(() => jobs.leased === 1, STEP_MS_MAX);

@@ -1,4 +1,7 @@
-/** Jobs that are canceled while the client has them. Only the job stream can say so. */
+/**
+ * Conformance scenarios for worker SDKs: a job is canceled while the worker holds it. Only Millrace's job stream reports a cancellation, so
+ * these scenarios do not apply to a worker that polls.
+ */
 import { type Harness, JOB_TYPE } from './harness.ts';
 import { failedChecks, INSTRUCTIONS, type Judgement, type Scenario } from './scenario.ts';
 
@@ -8,7 +11,7 @@ const SETTINGS = { max: 1, leaseMs: 600_000 } as const;
 const STEP_MS_MAX = 10_000;
 const NO_STREAM: Judgement = { faults: [], figures: 'no job stream', notApplicable: true };
 
-/** Whether a job came, and came over the job stream. */
+/** Waits for the job to be leased. Returns false only if it was delivered in another way than over the job stream. */
 async function arrivesOverStream(harness: Harness): Promise<boolean> {
   await harness.waitUntil(() => harness.gateway.jobs.leasedMax > 0, STEP_MS_MAX);
   return harness.gateway.jobs.leasedMax === 0 || harness.calls('Work').some(({ jobs }) => jobs > 0);

@@ -1,6 +1,6 @@
 /**
- * Gateways that refuse calls, disappear, or answer late. A client must ask less often and go on by
- * itself when the gateway works again.
+ * Conformance scenarios for worker SDKs, with scripted gateways that refuse calls, disappear, or answer late. A client must ask less often
+ * and go on by itself when the gateway works again.
  */
 import type { Phase, Rpc, RpcBehavior } from '@millrace/worker/testing';
 import { type Harness, JOB_REQUEST_RPCS, JOB_TYPE } from './harness.ts';
@@ -98,7 +98,7 @@ const restart: Scenario = {
   },
 };
 
-/** The promise is 5 s. The rest is for a busy machine, ms. */
+/** The SDKs promise a failover within 5 s. The rest allows for a busy machine, ms. */
 const FAILOVER_MAX_MS = 8_000;
 
 const frozen: Scenario = {

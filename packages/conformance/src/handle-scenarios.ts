@@ -1,4 +1,8 @@
-/** Scenarios about the run handle: a job tells its handler to make a call to a second gateway, and to report how that has ended. */
+/**
+ * Conformance scenarios for the client calls on a run (an enqueued job): result, retry and cancel. A job tells the worker under test to
+ * make one such call to a second gateway, which has a canned run for each name in `RUNS`. The worker reports the outcome as a string, which
+ * is compared. For the run 'away', the gateway is unavailable at first. The report of 'cancel-all' is "<count> <skipped>".
+ */
 import { recordedGateway } from '@millrace/worker/testing';
 import { JOB_TYPE } from './harness.ts';
 import type { Scenario } from './scenario.ts';

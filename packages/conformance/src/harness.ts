@@ -74,7 +74,7 @@ const CHECK_INTERVAL_MS = 10;
 export async function startHarness(scenario: string, client: ClientProgram, options: HarnessOptions): Promise<Harness> {
   const { script, tokens, startGateway = recordedGateway } = options;
   const recorded = await startGateway(script);
-  // Whether the gateway offers the job stream is no part of a scenario: a later script keeps it.
+  // The runner, not the scenario, decides whether the gateway offers the job stream, so the setting survives a change of script.
   const gateway: RecordedGateway = { ...recorded, follow: (next) => recorded.follow({ jobStream: script.jobStream ?? false, ...next }) };
   const endpoint = tokens && (await startTokenEndpoint(tokens));
   const settings = { max: 4, leaseMs: 10_000, pollMs: 2_000, ...options.settings };

@@ -1,4 +1,4 @@
-/** One job, or one job type, must not harm another: idle types, odd values, and handlers that misbehave. */
+/** Conformance scenarios for worker SDKs: one job or job type must not harm another, despite idle types, odd values and faulty handlers. */
 import { type Harness, JOB_TYPE } from './harness.ts';
 import { failedChecks, INSTRUCTIONS, type Scenario } from './scenario.ts';
 
@@ -23,7 +23,7 @@ function idleTypes(name: string, max: number, count: number, limitMs: number): S
       const asked = () => harness.calls(['ActivateJobs', 'Work']).flatMap(({ request }) => [request['type'], request['types']].flat());
       if (!(await harness.waitUntil(() => asked().some((type) => String(type).startsWith('idle-')), WORK_MAX_MS)))
         return { faults: [], figures: 'serves one job type', notApplicable: true };
-      // The credits settle at the idle types first.
+      // Give the worker time to spend its free slots on polls for the idle types.
       await harness.wait(500);
       const fromMs = log.sinceMs();
       for (let added = 0; added < count; added++) add(harness, INSTRUCTIONS.complete);
@@ -130,7 +130,7 @@ const numbers: Scenario = {
   },
 };
 
-/** A key of another cluster, which no 64-bit float holds. */
+/** The original key of a job that has moved here from another cluster. It is too large for a 64-bit float. */
 const FIRST_KEY = '146366987889541131';
 
 const jobId: Scenario = {
@@ -181,7 +181,7 @@ const lateFirstPoll: Scenario = {
 
 export const isolationScenarios: readonly Scenario[] = [
   idleTypes('idle-types', 32, 100, WORK_MAX_MS),
-  // Without a pool the types take turns of a second each.
+  // Without the job stream, the types share the one slot by polling in turns of a second each, so this needs a longer limit.
   idleTypes('idle-types-one-slot', 1, 2, 25_000),
   badText,
   crash,

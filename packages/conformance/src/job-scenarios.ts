@@ -1,6 +1,6 @@
 /**
- * Gateways that work normally. The scenarios measure how fast a client takes jobs, and check that
- * it reports their outcomes correctly.
+ * Conformance scenarios for worker SDKs, with a gateway that works normally. They measure how fast a worker takes jobs, and check that it
+ * reports their outcomes correctly.
  */
 import { type Harness, JOB_REQUEST_RPCS, JOB_TYPE } from './harness.ts';
 import { failedChecks, INSTRUCTIONS, type Judgement, type Scenario } from './scenario.ts';

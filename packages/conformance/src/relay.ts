@@ -1,4 +1,7 @@
-/** A further address of a gateway, which can freeze as a paused machine does: it accepts connections, and answers nothing. */
+/**
+ * A TCP relay that gives a gateway a second address, for failover tests. It can freeze as a paused machine does: it still accepts
+ * connections, but answers nothing.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
@@ -31,7 +34,7 @@ export class Relay {
     return () => marker.isSeen;
   }
 
-  /** The gateway loses its side of each connection, so that it gives no job to a call that is cut off. */
+  /** Stops answering. The connections to the gateway are closed, so that the gateway leases no job to a call that cannot receive it. */
   freeze(): void {
     this.#isFrozen = true;
     for (const upstream of this.#upstreams) upstream.destroy();

@@ -1,4 +1,7 @@
-/** Results and errors that the wire cannot take. Finished work must not be repeated, no value may change, and the worker must go on. */
+/**
+ * Conformance scenarios for worker SDKs: results and errors that cannot be sent to the broker. Finished work must not be repeated, no value
+ * may change, and the worker must go on.
+ */
 import type { Harness } from './harness.ts';
 import { add, amongOthers, callFor, DONE, outcomesOf, WORK_MAX_MS } from './isolation-scenarios.ts';
 import { failedChecks, INSTRUCTIONS, type Judgement, type Scenario } from './scenario.ts';
@@ -40,7 +43,7 @@ const badBackoff: Scenario = {
     const inStep = add(harness, INSTRUCTIONS.badBackoff(true));
     const hasEntry = () => (gateway.journalOf?.(BigInt(inStep)).settled.length ?? 0) > 0;
     const isNoted = await harness.waitUntil(() => hasEntry() || callFor(harness, 'FailJob', inStep) !== undefined, WORK_MAX_MS);
-    // The worker reads the backoff when the entry is written.
+    // A worker uses the backoff only after it has written the step's journal entry, so check that it still takes jobs afterwards.
     const later = await amongOthers(harness, []);
     const own = failedChecks(
       [Number(callFor(harness, 'FailJob', key)?.['retries']) === 2, 'Expected the error outside of a step to use one retry'],

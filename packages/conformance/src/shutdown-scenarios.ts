@@ -1,6 +1,6 @@
 /**
- * The shutdown of a client. After SIGTERM it must ask for no more jobs, finish those in hand, give
- * back the others, and end in time.
+ * Conformance scenarios for worker SDKs: the shutdown. After SIGTERM a worker must ask for no more jobs, finish those in hand, give back
+ * the others, and end in time.
  */
 import { JOB_REQUEST_RPCS, JOB_TYPE } from './harness.ts';
 import { failedChecks, INSTRUCTIONS, type Scenario } from './scenario.ts';

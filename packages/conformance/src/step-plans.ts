@@ -1,4 +1,8 @@
-/** Jobs whose variables are a plan of durable steps, and what a scenario sees of them. */
+/**
+ * Helpers for the conformance scenarios about durable steps. A job's variables carry a "plan", a list of actions that the handler under
+ * test performs. The scenario watches the job's journal, in which the gateway records each step, sleep, wait and call. An entry is
+ * "settled" once it has its result, and a job is "parked" while it waits for one without holding a worker.
+ */
 import { writeFileSync } from 'node:fs';
 import type { RecordedJournal } from '@millrace/worker/testing';
 import { type Harness, JOB_TYPE } from './harness.ts';
@@ -21,7 +25,10 @@ export interface Action {
 export const RETRIES = 3;
 /** How long each wait of a scenario may take, ms. */
 export const WAIT_MS_MAX = 15_000;
-/** With a stored backoff the worker asks for no wait, so a failed job comes again at once. */
+/**
+ * The header of an enqueued job. It says that the broker applies the backoff, so the worker asks for none, and the test gateway retries at
+ * once.
+ */
 const ENQUEUED = { 'millrace:backoff': '1000-3600000' };
 
 /** A file that keeps a step running until it exists. */

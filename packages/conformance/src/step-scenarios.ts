@@ -1,4 +1,8 @@
-/** Enqueued jobs, durable steps, progress and logs. The rules are those of the worker protocol, "Durable steps". */
+/**
+ * Conformance scenarios for worker SDKs: enqueued jobs, durable steps, progress and logs. Each job carries a plan of actions for the
+ * handler. The gateway records its steps, sleeps, waits and calls in a journal, and "parks" a job that waits, so that no worker holds it.
+ * The rules are those of the worker protocol, "Durable steps".
+ */
 import { BpmnError } from '@millrace/worker';
 import { type Harness, JOB_REQUEST_RPCS } from './harness.ts';
 import type { Scenario } from './scenario.ts';
@@ -32,7 +36,7 @@ function refusalOf(subject: string, job: PlannedJob, ...words: readonly string[]
   return [`the end of ${subject}`, seen, { retriesLeft: [0], message: words }];
 }
 
-/** Lets the scenario answer waits and calls by their names, when it likes. Returns how it does, and what they have asked for. */
+/** Lets the scenario decide when waits and calls are answered. Returns their requests, and a function that answers one by its name. */
 function answersOf(harness: Harness) {
   const open = new Map<string, (answer: object | Promise<never>) => void>();
   const asked: unknown[] = [];
@@ -131,7 +135,7 @@ const parking: Scenario = {
     ];
     for (const [index, wake] of wakes.entries()) {
       await job.parked(index + 1);
-      // It needs the only slot.
+      // This second job needs the worker's only slot, so its end proves that parking has freed the slot.
       await new PlannedJob(harness, []).ended();
       wake();
     }
@@ -230,7 +234,7 @@ const racing: Scenario = {
     const slow = new PlannedJob(harness, [race(step('slow', { gate }), sleep('limit', 0)), step('after')]);
     for (const job of orders) {
       await job.parked(0);
-      // So each replay finds all entries settled.
+      // Both sleeps end before the job wakes, so only their order in the journal can decide the race.
       job.journal.advance(2 * HOUR_MS);
     }
     await nested.parked(0);
@@ -261,7 +265,7 @@ const duplicate: Scenario = {
     await job.began('long');
     jobs.putBack(job.key, RETRIES, 0);
     await job.until('the job to be taken again', () => jobs.leased === 1);
-    // It comes behind the second delivery, so the worker has that when it ends.
+    // This empty job is delivered after the duplicate, so its end proves that the worker has received the duplicate.
     await new PlannedJob(harness, []).ended();
     open();
     await job.ended();
@@ -314,7 +318,7 @@ const noJournal: Scenario = {
   }),
 };
 
-/** A scenario cannot steer the journals of a real gateway, as behind the relay of `npm run try -- proxy`. */
+/** Skips a scenario if it cannot inspect and steer the gateway's journals, as with the real broker of `npm run try -- proxy`. */
 function ifJournalsAreKept(scenario: Scenario): Scenario {
   const notAsked = { faults: [], figures: 'the gateway shows no journals', notApplicable: true };
   return { ...scenario, judge: async (harness) => (harness.gateway.journalOf ? scenario.judge(harness) : notAsked) };

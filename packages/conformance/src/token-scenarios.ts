@@ -1,6 +1,6 @@
 /**
- * Token endpoints that are slow or fail. A client must send one request at a time, wait after a
- * failure, and work as soon as it has a token.
+ * Conformance scenarios for worker SDKs: OAuth token endpoints that are slow or fail. A client must send one request at a time, wait after
+ * a failure, and work as soon as it has a token.
  */
 import { type Harness, JOB_TYPE } from './harness.ts';
 import { failedChecks, INSTRUCTIONS, type Judgement, type Scenario } from './scenario.ts';
@@ -65,7 +65,6 @@ const failing: Scenario = {
   },
 };
 
-/** The scenarios with a token endpoint. */
 const basic: Scenario = {
   name: 'token-basic',
   shows: 'gets a token from an endpoint that takes the secret only by HTTP Basic, with two requests at most',
@@ -86,4 +85,5 @@ const basic: Scenario = {
   },
 };
 
+/** The scenarios with a token endpoint. */
 export const tokenScenarios: readonly Scenario[] = [slow, failing, basic];

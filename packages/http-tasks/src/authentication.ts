@@ -31,7 +31,7 @@ export class Authenticator {
     const credential = (name: string): string => credentialOf(given, name, secrets);
     const headers = { ...request.headers };
     const url = new URL(request.url);
-    // With OAuth, the secrets go to the token endpoint. The token goes to the task's host, so both must be theirs.
+    // Secrets can be bound to hosts. With OAuth they go to the token endpoint, and the token to the task's host, so both must be allowed.
     secrets.checkHost(given, url);
     if (type === 'basic') secrets.hideAsCredentials(given['password']);
     if (type === 'basic') setHeader(headers, 'authorization', basic(field('username'), optional(given, 'password', secrets), secrets));
@@ -111,7 +111,7 @@ function choiceOf(given: Members, name: string, choices: readonly [string, strin
   return choice;
 }
 
-/** A short token can occur by chance, but not behind the name of its scheme. */
+/** Makes the header's value, and has it redacted from responses. A short token alone could match by chance, but not after "Bearer ". */
 function bearer(token: string, secrets: JobSecrets): string {
   secrets.redactor.hideBehind('Bearer ', token);
   return `Bearer ${token}`;

@@ -49,7 +49,7 @@ export function encode(text: string, charset: string): Buffer | undefined {
   const name = standardName(charset);
   if (name === undefined || /\p{Surrogate}/u.test(text)) return undefined;
   if (name === 'utf-8') return Buffer.from(text);
-  // RFC 2781, 3.3: without an order in its name, the text begins with a mark.
+  // RFC 2781, 3.3: if the name gives no byte order, the text begins with a byte order mark.
   if (charset.toLowerCase() === 'utf-16') return Buffer.from(`\ufeff${text}`, 'utf16le').swap16();
   if (name === 'utf-16le') return Buffer.from(text, 'utf16le');
   if (name === 'utf-16be') return Buffer.from(text, 'utf16le').swap16();
@@ -58,7 +58,10 @@ export function encode(text: string, charset: string): Buffer | undefined {
   return bytes.every((byte) => byte !== undefined) ? Buffer.from(bytes) : undefined;
 }
 
-/** Decoders take ASCII and ISO-8859-1 for windows-1252, which has more characters. A server need not do so. */
+/**
+ * The byte of each character in a single-byte character set. Decoders treat ASCII and ISO-8859-1 as windows-1252, which has more
+ * characters. A server may not, so those extra characters are left out.
+ */
 function bytesOfCharacters(charset: string, name: string): ReadonlyMap<string | undefined, number> {
   const isWidened = name.startsWith('windows-') && !charset.includes(name.slice('windows-'.length));
   const bytes = Array.from({ length: /ascii|ansi_x3/i.test(charset) ? 0x80 : 0x100 }, (_, byte) => byte);

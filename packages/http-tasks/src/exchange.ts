@@ -1,4 +1,7 @@
-/** Sends a request and follows its redirects. Every connection of the worker is opened here, after the allow-list was asked. */
+/**
+ * Sends the request of an HTTP task and follows its redirects. Every connection of the worker is opened here, after a check against the
+ * operator's list of allowed hosts.
+ */
 import type { IncomingMessage } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliDecompress, inflateRaw, unzip } from 'node:zlib';

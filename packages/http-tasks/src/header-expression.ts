@@ -1,4 +1,7 @@
-/** The result expression or the error expression of an HTTP task. */
+/**
+ * Compiles and evaluates the FEEL expressions in the job headers `resultExpression` and `errorExpression` of an HTTP task. They turn a
+ * response into process variables or into an error, as in Camunda's REST connector.
+ */
 import { type ContextFunction, compileFeel, type FeelExpression } from '@millrace/broker/feel';
 import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { type Job, NonRetryable } from '@millrace/worker';
@@ -6,13 +9,19 @@ import { isObject, type Members, mapLeaves } from './values.ts';
 
 type Functions = Readonly<Record<string, ContextFunction>>;
 
-/** With the names of parameters that Camunda's guide has, and with those of its runtime. A call by name fits one of them. */
+/**
+ * Camunda's guide and its runtime name the parameters of the error functions differently. Both sets are tried for a call with named
+ * arguments.
+ */
 const SIGNATURES: readonly Functions[] = [
   errorFunctions('code', 'message', 'timeout'),
   errorFunctions('errorCode', 'errorMessage', 'retryBackoff'),
 ];
 const BACKOFF: Functions = { backoff: { parameters: ['attempt', 'minDelay', 'factor', 'maxDelay', 'jitterFactor'], constants: {} } };
-/** These always mean the present call. A failed attempt leaves a variable `error`, and `body` is also that of the request. */
+/**
+ * These names always refer to the present call, never to job variables: a failed attempt leaves a variable `error`, and the variable `body`
+ * is the request's.
+ */
 const RESERVED: ReadonlySet<string> = new Set(['response', 'status', 'reason', 'headers', 'body', 'error']);
 /** Stands for a binary value, which FEEL lacks. An expression may test that it exists, but not pass it on. */
 const BINARY = '<millrace:binary>';
@@ -33,7 +42,7 @@ export class HeaderExpression {
     this.#kind = kind;
     if (/\bcreateDocument\s*\(/.test(text))
       throw new NonRetryable(`Expected the header '${header}' without createDocument, but it has it: Millrace has no document store`);
-    // The function would hide a variable of its name.
+    // Define `backoff` only if the expression calls it, because the function would hide a variable of that name.
     const more = kind === 'error' && /\bbackoff\s*\(/.test(text) ? BACKOFF : {};
     this.#variants = (this.text === '' ? [] : SIGNATURES.slice(0, kind === 'error' ? undefined : 1)).map((functions) => {
       const expression = compileFeel(text, { ...functions, ...more });
@@ -45,7 +54,7 @@ export class HeaderExpression {
   /** The context that it gives. Null counts as an empty one. Throws NonRetryable. */
   evaluate(scope: Members): Members {
     const { variables: ofJob } = this.#job;
-    // Reading a sealed variable throws, so only those that the expression names are read.
+    // Reading an encrypted variable without a codec throws, so only the variables that the expression names are read.
     const isRead = (name: string): boolean => !RESERVED.has(name) && this.#variants.some(({ names }) => names.has(name));
     const read = Object.keys(ofJob).filter((name) => isRead(name) && !Object.hasOwn(scope, name));
     const visible = [...read.map((name) => [name, ofJob[name]] as const), ...Object.entries(scope)];

@@ -1,4 +1,4 @@
-/** Which servers tasks may call, and where their requests go. */
+/** The operator's list of hosts that HTTP tasks may call, and the mappings that redirect a host's requests to another server. */
 import { CallError } from './call-error.ts';
 
 /** Whether a URL belongs to a host of the operator's list. */

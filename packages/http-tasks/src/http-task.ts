@@ -105,7 +105,7 @@ async function call(
 ): Promise<{ request: HttpRequest; response: RawResponse }> {
   const { url, headers, queryParameters } = job.variables;
   const plain = requestOf(job, secrets);
-  // Before a token is fetched for a host that may not have it.
+  // Check the host first, so that no OAuth token is fetched for a host that is not allowed.
   rules.hosts.serverOf(plain.url, plain.shownUrl);
   secrets.checkHost([url, headers, queryParameters, bodyOf(job, plain.method)], plain.url);
   const request = await authenticator.authenticate(plain, authenticationOf(job.variables), secrets, rules);

@@ -19,7 +19,7 @@ export interface Failure {
   readonly isPermanent: boolean;
 }
 
-/** A response, whatever its status is. */
+/** A response of any status, in two versions: `strict` is redacted of all that may be a secret, `lenient` only of certain secrets. */
 export interface Answer extends Readings {
   /** Method and URL, for messages. */
   readonly request: string;
@@ -36,7 +36,7 @@ export class JobEnding {
   readonly #result: HeaderExpression;
   readonly #error: HeaderExpression;
   readonly #backoff: { readonly backoff?: number };
-  /** From -1 to 1. Both readings of a response get the same. */
+  /** From -1 to 1. It is drawn once, so that the outcomes for the strict and the lenient version of a response can be compared. */
   readonly #jitter = Math.random() * 2 - 1;
 
   /** Throws NonRetryable for a header that is not valid. Create it before the call, which may not be safe to repeat. */
@@ -53,7 +53,10 @@ export class JobEnding {
     return Boolean(this.#job.headers['resultVariable']?.trim()) || READS_BODY.test(`${this.#result.text} ${this.#error.text}`);
   }
 
-  /** The outcome for a response. If it depends on a value that may be a secret, to keep and to redact that would both be wrong. */
+  /**
+   * The outcome for a response. If its two versions lead to different outcomes, the result depends on a value that may be a secret. Keeping
+   * that value could leak it, and redacting it could corrupt data, so the job fails.
+   */
   ofAnswer({ strict, lenient, request }: Answer): Outcome {
     const message = `${request} answered ${strict.status} ${strict.reason}`.trim();
     const failureOf = (response: HttpResponse): Failure => ({ code: `${response.status}`, message, response, isPermanent: false });
@@ -81,7 +84,7 @@ export class JobEnding {
     return this.#decided({ ...response, ...variables, response }) ?? outcome.complete(variables);
   }
 
-  /** A failure has one code, so the expression gets the kind of codes that it was written for. */
+  /** Millrace and Camunda name some failures differently (TIMEOUT and 408), so the expression gets the codes that it was written for. */
   #ofError(failure: Failure): Outcome | undefined {
     const { text } = this.#error;
     const isForCamunda = !OWN_CODES.test(text) && (CAMUNDA_CODES.test(text) || isFromTemplate(this.#job));
@@ -117,7 +120,7 @@ function errorOf({ code, message, response }: Failure): Members {
   return { code, message, variables: response === undefined ? {} : { response } };
 }
 
-/** The message of an expression that fails can quote what it has read. */
+/** Returns a failure of an expression instead of throwing it, because its message could quote a secret that it has read. */
 function unlessRefused(decide: (response: HttpResponse) => Outcome | undefined, response: HttpResponse): unknown {
   try {
     return decide(response);

@@ -1,6 +1,6 @@
 /**
- * Takes secrets out of what a server returns. A distinctive secret is replaced wherever it occurs. A short one, a word or a number
- * can occur by chance, so such a match is only a doubt, and the caller decides what follows from it.
+ * Removes secrets from what a server returns to an HTTP task. A distinctive secret is replaced wherever it occurs. A short secret, a word
+ * or a number can also occur by chance, so such "doubtful" matches are redacted separately, and the caller decides what they mean.
  */
 import { mapLeaves, textOf } from './values.ts';
 
@@ -12,7 +12,7 @@ const PLAIN_LENGTH_MIN = 16;
 const WORD_OR_NUMBER = /^(?:[\p{L} ]+|[\d ,+-]+(?:\.\d+)?)$/u;
 /** Characters of a secret that are searched for at once. */
 const PIECE_LENGTH = 200;
-/** As patterns. */
+/** Regular expressions for the short forms in which URLs, JSON and HTML escape these characters. */
 const SHORT_ESCAPES: Readonly<Record<string, readonly string[]>> = {
   ' ': ['\\+'],
   '"': ['\\\\"', '&quot;'],
@@ -62,7 +62,7 @@ export class Redactor {
     this.hide(text);
   }
 
-  /** A credential behind this prefix is no chance. */
+  /** Redacts a string that equals `prefix` plus a short credential, such as "Bearer abc", which cannot be a coincidence. */
   hideBehind(prefix: string, text: string): void {
     if (this.#plain.has(text)) this.#phrases.set(prefix + text, prefix + REDACTED);
   }

@@ -119,7 +119,7 @@ export function urlOf(name: string, given: unknown, secrets: JobSecrets): Target
   if (userInfo !== undefined && secrets.namesIn(userInfo).length === 0)
     throw invalid(`'${name}' without credentials`, 'it has some: put them in a secret, or use basic authentication');
   const [username, password] = [percentDecoded(url.username), percentDecoded(url.password)];
-  // They can be parts of one secret, which a server returns apart.
+  // User and password can be parts of one secret (the URL), and a server may echo the password alone.
   secrets.redactor.hideCredential(password || username);
   [url.username, url.password] = ['', ''];
   return { url, shownUrl, authorization: basic(username, password, secrets) };

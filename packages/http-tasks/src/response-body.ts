@@ -1,4 +1,4 @@
-/** Reads the body of a response as its content type says. What is no text stays whole, as base64. */
+/** Reads the body of an HTTP task's response as its content type says: as JSON or as text. Any other body is kept intact, as base64. */
 import { isAscii } from 'node:buffer';
 import { getBOMEncoding } from '@exodus/bytes/encoding-browser.js';
 import { parseJson } from '@millrace/client/internal';
@@ -8,7 +8,7 @@ import { charsetOf, DECLARATION_BYTES_MAX, decode, isXml, mediaTypeOf, standardN
 export interface TextFormat {
   /** The body is a string, whatever its content type is. */
   readonly isForced: boolean;
-  /** Counts before that of the response if the text is forced, and otherwise for a text that names none. */
+  /** If the text is forced, it overrides the response's character set. Otherwise it applies only if the response names none. */
   readonly charset: string | undefined;
 }
 
@@ -16,7 +16,7 @@ export interface Body {
   /** A JSON value, a text, or bytes as base64; null if there are none. */
   readonly value: unknown;
   readonly isBase64?: true;
-  /** The character set, if the body should be a text in it and is none. */
+  /** Set to the expected character set, if the body should be text but is not valid in it. */
   readonly brokenCharset?: string;
 }
 

@@ -1,4 +1,4 @@
-/** Makes of a response what expressions see: its body read, and its secrets redacted. */
+/** Prepares the response of an HTTP task for the task's FEEL expressions: decodes its body, and redacts its secrets. */
 import { CallError } from './call-error.ts';
 import type { RawResponse } from './exchange.ts';
 import type { Redactor } from './redactor.ts';
@@ -25,7 +25,10 @@ export interface BodyUse {
   readonly asText: TextFormat | undefined;
 }
 
-/** Throws CallError if the task reads a body that cannot be passed on whole. A status of 400 or more counts more than that. */
+/**
+ * Throws CallError if the task reads a body that cannot be passed on intact. It does not for a status of 400 or more, so that the task sees
+ * that failure instead.
+ */
 export function readingsOf(raw: RawResponse, { isRead, asText }: BodyUse, redactor: Redactor): Readings {
   const { status, bytes } = raw;
   const isNeeded = isRead && status < 400;

@@ -1,8 +1,8 @@
-/** How a secret is written into a text that has a syntax of its own, so that the server reads it whole. */
+/** Escapes a secret that replaces a placeholder in a URL, a form, JSON or XML, so that the server of an HTTP task reads it unchanged. */
 
 /** The text around a placeholder. */
 export interface Place {
-  /** With the secrets that are already in it. */
+  /** The text before it, with earlier placeholders already replaced. */
   readonly before: string;
   readonly after: string;
 }
@@ -12,7 +12,7 @@ export type Escape = (secret: string, place: Place) => string;
 /** A URL that has not reached its path, query or fragment. */
 const UP_TO_HOST = /^[^/?#]*(?:\/\/[^/?#]*)?$/;
 
-/** A secret at the beginning or in the place of the host is a piece of URL. Anywhere else it is one value. */
+/** A secret at the beginning or in the position of the host is a piece of URL, and stays as it is. Anywhere else it is percent-encoded. */
 export const inUrl: Escape = (secret, { before, after }) => {
   const isUserInfo = before.trim() !== '' && /^[^/?#]*@/.test(after);
   if (UP_TO_HOST.test(before) && !isUserInfo) return secret;

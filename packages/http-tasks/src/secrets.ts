@@ -1,4 +1,7 @@
-/** Puts the secrets that a model names into requests, and tells the redactor which ones a job has used. */
+/**
+ * Replaces the placeholders of secrets in an HTTP task's request by values from the worker's environment. It also tells the redactor which
+ * secrets a job has used, so that they are removed from the response. "Model" means the BPMN model.
+ */
 import { CallError } from './call-error.ts';
 import { type HostPattern, hostPattern, splitPair } from './hosts.ts';
 import { Redactor } from './redactor.ts';
@@ -107,15 +110,15 @@ export class JobSecrets {
   #placeholdersIn(text: string): readonly Placeholder[] {
     return [...text.matchAll(PLACEHOLDER)].flatMap(({ 0: all, 1: braced, 2: bare = '', index: start }) => {
       const name = braced ?? this.#bareName(bare, all === text);
-      // What neither the worker nor the model knows is somebody's text.
+      // If neither the worker nor the model knows the name, this is ordinary text that only looks like a placeholder.
       if (name === undefined || !(this.#store.values.has(name) || this.#model.mentions(name))) return [];
       return [{ name, start, end: start + all.length - (braced === undefined ? bare.length - name.length : 0) }];
     });
   }
 
   /**
-   * Without braces, it can be a user's text, such as `secrets.txt`. So it counts only if the worker has that secret, which a path can
-   * follow, or if it is a whole value in capitals, whose secret is then missing.
+   * The name in a placeholder without braces, which can also be ordinary text such as `secrets.txt`. So it counts only if the worker has
+   * that secret (a URL path may follow the name), or if it is the entire value and in capitals, and is then reported as missing.
    */
   #bareName(text: string, isWhole: boolean): string | undefined {
     const parts = text.slice(0, NAME_LENGTH_MAX).split('/');

@@ -51,7 +51,7 @@ export function textFormatOf({ documentReturnFormat: given }: Members): TextForm
 /** The authentication of the task. A reusable credential replaces it. Throws CallError. */
 export function authenticationOf({ authentication, authenticationConfiguration: credential }: Members): unknown {
   const expected = "'authenticationConfiguration' to be a context with 'authentication'";
-  // The template maps it from a cluster variable, which is null here.
+  // Camunda's template maps it from a cluster variable. Millrace has none, so the mapping gives null.
   if (credential === null && (authentication ?? null) === null)
     throw invalid(expected, "it is null: Millrace stores no credentials, so set 'authentication' in the task");
   if ((credential ?? '') === '') return authentication;
@@ -62,15 +62,16 @@ export function authenticationOf({ authentication, authenticationConfiguration: 
 }
 
 /**
- * The variable `body`, if the method takes one. Camunda sends none with DELETE, so its templates do not hide a process variable of
- * that name. They all set `authentication`. Throws CallError if the body may be meant and may be not.
+ * The variable `body`, if the method takes one. Camunda sends no body with DELETE, so its templates map none there, and an unrelated
+ * process variable `body` shows through. A task that sets `authentication` may be from such a template. Throws CallError if it is unclear
+ * whether the body is meant.
  */
 export function bodyOf(job: Job, method: string): unknown {
   const { body, sendBodyWithDelete = null, authentication, authenticationConfiguration } = job.variables;
   if (method === 'GET' || method === 'HEAD' || (body ?? null) === null) return undefined;
   if (method !== 'DELETE') return body;
   if (sendBodyWithDelete !== null) return isTrue(sendBodyWithDelete) ? body : undefined;
-  // The broker's mark of a task that has an input mapping for it.
+  // The broker sets this header if the task has an input mapping for `body`.
   if (job.headers['millrace:mapsBody'] !== undefined) return body;
   if (isFromTemplate(job)) return undefined;
   if (authentication === undefined && authenticationConfiguration === undefined) return body;

@@ -1,4 +1,8 @@
-/** What the model of an HTTP task says about its inputs, as the broker reports it in the header `millrace:inputs`. */
+/**
+ * Tells which inputs of an HTTP task the author of the BPMN model has written, and which come from process data, which anybody may control.
+ * Data must not name a secret or choose where one is sent. The broker reports the task's input mappings in the job header
+ * `millrace:inputs`. A "form" is a value that a mapping can produce: the literal pieces of the model, with gaps where data goes.
+ */
 import type { Job } from '@millrace/worker';
 import { CallError, invalid } from './call-error.ts';
 import { isObject, type Members } from './values.ts';
@@ -28,7 +32,7 @@ type NamesIn = (text: string) => readonly string[];
 
 export class TaskModel {
   readonly #variables: Members;
-  /** Undefined for an enqueued job: its input is all its own, and all data. */
+  /** Undefined for an enqueued job. It has no model, so it inherits no variables, and its entire input counts as data. */
   readonly #report: Report | undefined;
   readonly #forms: Forms;
 
@@ -55,7 +59,7 @@ export class TaskModel {
     );
   }
 
-  /** Throws CallError unless the model has written each placeholder of these inputs at its very place. */
+  /** Throws CallError unless each placeholder of a secret in these inputs was written there by the model. */
   refuseForeignSecrets(inputs: readonly string[], namesIn: NamesIn): void {
     for (const input of inputs) {
       const name = foreignSecretIn(this.#variables[input], memberOf(this.#forms, input), namesIn);

@@ -1,4 +1,7 @@
-/** Reads from the input mappings of a task which parts of its inputs the model has written, and which are data. */
+/**
+ * Analyzes the FEEL input mappings of an HTTP task, to tell which parts of its inputs are literals of the BPMN model and which come from
+ * process data. Only literals may name a secret. The result is a set of "forms": `="https://a/" + id` has the form ['https://a/', ''].
+ */
 import { type FeelNode, parseFeel } from '@millrace/broker/feel';
 
 /** The pieces of a text that the model has written. Between each two of them stands data. */
@@ -76,7 +79,7 @@ function formsOf(node: FeelNode | undefined, known: ReadonlyMap<string, Forms>):
 }
 
 function joined(left: Forms, right: Forms): Forms {
-  // Optional parameters of a URL would double the forms, each of them.
+  // Each optional part, such as a URL parameter in an `if`, would double the number of forms. So it counts as data unless it has a secret.
   const hasSecrets = right.some((form) => isText(form) && form.some((piece) => piece.includes('secrets.')));
   const ends = right.length > 1 && !hasSecrets ? DATA : right;
   if (left.length * ends.length > FORMS_MAX) return DATA;

@@ -1,4 +1,4 @@
-/** The tools that are commands of `millrace`. They run the same code, so an assistant reads what an operator reads. */
+/** The MCP tools that wrap commands of the `millrace` CLI. They run the same code, so an AI assistant sees what an operator sees. */
 import { type CommandRequest, runCommand } from '@millrace/broker/commands';
 import { stringifyJson } from '@millrace/client/internal';
 import { key, object, READS, type Schema, type Tool, text, writes } from './tool.ts';

@@ -139,7 +139,7 @@ async function refusalOfCaller(caller: Connection, anonymous: Connection, isExpo
 function refusalOfPlace({ headers, socket, url = '' }: IncomingMessage, origins: ReadonlySet<string>): Refusal | undefined {
   if (headers.origin !== undefined && !origins.has(headers.origin))
     return { status: 403, message: 'requests of this origin are not accepted: see --allow-origin' };
-  // DNS rebinding: the owner of a name lets it lead to this machine. A proxy has another port, so it is not meant.
+  // DNS rebinding: an attacker's domain name can resolve to this machine. A reverse proxy has another port in `Host`, and is not affected.
   const [, name = '', port = '80'] = /^\[?(.*?)\]?(?::(\d+))?$/.exec(headers.host ?? '') ?? [];
   const isPlain = isIP(name) > 0 || /(^|\.)localhost$/i.test(name);
   if (LOOPBACK.test(socket.localAddress ?? '') && !isPlain && Number(port) === socket.localPort && !('encrypted' in socket))

@@ -1,6 +1,6 @@
 /**
- * Keeps the digits of integers beyond 2^53 in the arguments of a tool. The SDK reads a message with JSON.parse, which rounds them, so
- * the text of such arguments travels beside them in `_meta`.
+ * Preserves integers beyond 2^53 in the arguments of an MCP tool call. The MCP SDK reads a message with JSON.parse, which rounds them. So
+ * the original JSON of such arguments is copied into the message's `_meta` before the SDK sees it, and is read from there.
  */
 import { Transform } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
@@ -14,7 +14,7 @@ const MANY_DIGITS = /\d{16}/;
 const LINE_BYTES_MAX = 10 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
-/** The text of a message or a batch as the SDK should get it. It also gets what is no JSON, and answers that. */
+/** Adds the exact arguments to a JSON-RPC message or batch. Invalid JSON is passed on unchanged, for the SDK to answer. */
 export function withExactArguments(text: string): string {
   if (!MANY_DIGITS.test(text)) return text;
   try {
@@ -45,7 +45,7 @@ export function exactArguments(checked: Members, meta: Members | undefined): Mem
   throw new Error(`Expected a call without '${EXACT_ARGUMENTS}' in _meta, but it has it: the server sets that itself`);
 }
 
-/** Does the same for each line of a stream. */
+/** Applies `withExactArguments` to each line of a stream. */
 export function exactLines(): Transform {
   let held: Buffer[] = [];
   let heldBytes = 0;

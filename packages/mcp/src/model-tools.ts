@@ -1,4 +1,6 @@
-/** The tools for models. They take and give text, and never read a file of the server. */
+/**
+ * The MCP tools that list, read, check and deploy BPMN, DMN and form models. They take and give text, and never read a file of the server.
+ */
 import { checkResource } from '@millrace/broker/commands';
 import type { Client, ProcessDefinition } from '@millrace/client';
 import { stringifyJson } from '@millrace/client/internal';

@@ -63,7 +63,7 @@ function toolCallOf({ schema, renamed }: ToolArguments, input: Readonly<Record<s
   return toolCall;
 }
 
-/** Asks the history, because a creation that awaits its result does not tell the key when the time is over. */
+/** Polls the history for the instance's end. A creation that awaits its result would not reveal the instance's key if it timed out. */
 async function reportOf(client: Client, created: CreatedInstance, connection: Connection, signal: AbortSignal): Promise<CommandOutput> {
   const { processInstanceKey } = created;
   let instance: ProcessInstance | undefined;

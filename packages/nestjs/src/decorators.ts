@@ -1,4 +1,4 @@
-/** Marks methods as handlers, and parameters as the client. */
+/** The NestJS decorators: `@OnJob` marks a method as a job handler, and `@InjectClient` injects the client. */
 import type { Handler, JobDefinition, StepContext, TaskOptions } from '@millrace/worker';
 import { Inject } from '@nestjs/common';
 import { MILLRACE_CLIENT } from './options.ts';

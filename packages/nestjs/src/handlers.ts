@@ -1,4 +1,4 @@
-/** Finds the handlers of an application. */
+/** Finds the `@OnJob` methods of a NestJS application's providers and controllers, and wraps each as a job handler. */
 import type { Handler, Job, StepContext } from '@millrace/worker';
 import { ContextIdFactory, type DiscoveryService, type ModuleRef } from '@nestjs/core';
 import { type Mark, marksOf } from './decorators.ts';
@@ -16,7 +16,7 @@ export interface FoundHandler extends Mark {
   readonly handler: AnyHandler;
 }
 
-/** Throws if a job type has two. */
+/** Throws if a job type has two handlers. */
 export function findHandlers(discovery: DiscoveryService, moduleRef: ModuleRef): readonly FoundHandler[] {
   const places = new Map<string, string>();
   const instances = new Set<unknown>();

@@ -61,7 +61,8 @@ function hostWorker(
 ): MillraceWorker {
   const own = [...modules.values()].filter(({ metatype }) => metatype === MillraceWorkerModule);
   if (own.length > 1) throw new Error(`Expected one import of MillraceModule, but found ${own.length}: keep that of the root module`);
-  // Nest orders hooks by the distance from the root. Above the root, the worker starts after all that its handlers use, and drains before.
+  // Nest orders lifecycle hooks by a module's distance from the root. With -1, the worker starts after everything that its handlers use,
+  // and drains before any of it is destroyed.
   for (const one of own) one.distance = -1;
   return new HostedWorker(options.worker, client, () => findHandlers(discovery, moduleRef));
 }

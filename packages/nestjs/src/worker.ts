@@ -1,4 +1,4 @@
-/** The worker of an application. */
+/** Runs the job worker of a NestJS application: starts it at the bootstrap, and drains it at the shutdown. */
 import type { Client } from '@millrace/client';
 import { type JobDefinition, type RunningWorker, type WorkerBuilder, type WorkerHealth, worker } from '@millrace/worker';
 import type { OnApplicationBootstrap, OnModuleDestroy } from '@nestjs/common';

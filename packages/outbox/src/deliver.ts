@@ -1,4 +1,10 @@
-/** Sends one row, so that it takes effect once however often it was tried before. */
+/**
+ * Sends one row of a transactional outbox to the broker, so that it takes effect once however often it was tried before.
+ *
+ * A row is "unsure" while an earlier try may have taken effect. The broker recognizes a repeat by an id or a request id, but only for a
+ * limited time: 10 minutes for an instance's request id, and 24 hours for a job's, which is called "lasting". After that, the relay looks
+ * for the row's tag in the history, or fails the row as `InDoubt`.
+ */
 import { type Client, type EnqueueOptions, MillraceError } from '@millrace/client';
 import { exponentialBackoffMs, FORMAT_OF_JOB } from '@millrace/client/internal';
 import { hasStartedInstance, InDoubt, MARGIN_MS, tagOf } from './earlier-tries.ts';
@@ -20,7 +26,7 @@ const ERROR_LENGTH_MAX = 2_000;
 const REFUSALS = new Set(['INVALID_ARGUMENT', 'NOT_FOUND', 'ALREADY_EXISTS', 'FAILED_PRECONDITION', 'RESOURCE_EXHAUSTED']);
 const DENIALS = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED']);
 
-/** The broker may have no room for a lasting request id. The row needs a try without it. */
+/** The broker may have refused the job because it is at its limit of lasting request ids. The caller must try the row without one. */
 export const REFUSED_REQUEST_ID = Symbol('refused request id');
 
 /** Resolves with undefined when the row has taken effect. Nothing is sent after `untilMs`, a time of `Date.now`. */
@@ -40,7 +46,10 @@ export async function deliver(client: Commands, row: Row, untilMs: number): Prom
   }
 }
 
-/** The broker would not recognize a repeat of this row. So it is sent only while it is sure, and `unsure_since` is the time of its last call. */
+/**
+ * Handles an unsure job whose repeat the broker would not recognize. It only looks for the job's run, and clears the doubt if there is
+ * none, so that the next try sends the row. The column `unsure_since` is therefore always the time of the row's last real call.
+ */
 async function clarify(client: Commands, row: Row, options: RowOptions, untilMs: number): Promise<Failure | undefined> {
   const hasStarted = await hasStartedRun(client, row, options, AbortSignal.timeout(timeLeft(untilMs)));
   if (hasStarted) return undefined;
@@ -87,7 +96,7 @@ async function send(client: Commands, row: Row, options: RowOptions, untilMs: nu
 const variablesByClient = new WeakMap<Commands, RowVariables>();
 
 function variablesOf(client: Commands): RowVariables {
-  // A part of a client has no codec, and is not asked for more.
+  // `Commands` may be only a part of a client. It then has no `codec`, and `RowVariables` uses nothing else of it.
   const variables = variablesByClient.get(client) ?? new RowVariables(client as Client);
   variablesByClient.set(client, variables);
   return variables;
@@ -111,7 +120,7 @@ function jobOptionsOf(row: Row, options: RowOptions): EnqueueOptions {
   };
 }
 
-/** A relay that has stood still must not send: another one may have finished the row long ago. */
+/** Throws if the time for this try is over. A relay that was paused must not send: another one may have finished the row long ago. */
 function timeLeft(untilMs: number): number {
   const leftMs = Math.floor(untilMs - Date.now());
   if (leftMs > 0) return leftMs;

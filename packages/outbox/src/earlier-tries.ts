@@ -1,4 +1,7 @@
-/** Asks the history whether an earlier try of a row has taken effect. */
+/**
+ * Asks the broker's history (its read model) whether an earlier try of an outbox row has taken effect. This is needed once the broker's own
+ * deduplication has expired. `row.unsure_ms` is the time since the first try whose outcome is unknown.
+ */
 import type { Client } from '@millrace/client';
 import type { Row } from './table.ts';
 
@@ -31,7 +34,7 @@ export async function hasStartedInstance(client: History, row: Row, signal: Abor
   throw new Error(`The history does not show the process '${row.name}': deploy it, and give the relay the permission to read it`);
 }
 
-/** Throws if it finds none, but the history may lack one from the time of the tries. */
+/** Whether an instance matches the filter. Throws if none does but the history may be incomplete for the time of the tries. */
 export async function hasInstance(client: History, row: Row, filter: InstanceFilter, signal: AbortSignal): Promise<boolean> {
   const { value: page } = await client.instances.search({ filter, pageSize: 1, signal }).pages().next();
   if (page && page.items.length > 0) return true;
@@ -43,7 +46,7 @@ export async function hasInstance(client: History, row: Row, filter: InstanceFil
   return false;
 }
 
-/** Access rules hide instances without an error. */
+/** Whether the relay may read the process. Access rules hide instances without an error, so an empty search alone proves nothing. */
 export async function isVisible(client: History, filter: DefinitionFilter, signal: AbortSignal): Promise<boolean> {
   const { value: page } = await client.processDefinitions.search({ filter, pageSize: 1, signal }).pages().next();
   return page ? page.items.length > 0 : false;

@@ -1,4 +1,7 @@
-/** Runs SQL through what applications have in their hands, without importing a library. test/features/outbox/libraries tests each one. */
+/**
+ * Lets the outbox run SQL on the application's own transaction or database client, without importing its library. Each library is
+ * recognized by the name of its method. test/features/outbox/libraries tests each one.
+ */
 import { randomUUID } from 'node:crypto';
 import { invalid, type Queryable } from './table.ts';
 
@@ -23,7 +26,7 @@ const ARGUMENTS: Readonly<Record<string, (text: string, values: string[]) => unk
   ],
   raw: (text, values) => [text.replace(PARAMETER, '?'), values],
   unsafe: (text, values) => [text, values],
-  // Drizzle takes parameters only in an instance of its own class.
+  // Drizzle takes parameters only in an instance of its own class, so the values are inlined as literals.
   execute: (text, values) => [text.replace(PARAMETER, (_all, number: string) => literalOf(values[Number(number) - 1] ?? ''))],
 };
 

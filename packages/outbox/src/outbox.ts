@@ -1,4 +1,7 @@
-/** Writes commands into the table, in the transaction of the application. */
+/**
+ * The writing side of the transactional outbox: inserts jobs, process instances and messages as rows of a PostgreSQL table, in the
+ * application's transaction. A relay sends the committed rows to the broker.
+ */
 import { randomUUID } from 'node:crypto';
 import { type Duration, type EnqueueOptions, type JobDefinition, parseDuration } from '@millrace/client';
 import {
@@ -121,7 +124,8 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
   async function insert(kind: string, name: string, variables: string, options: RowOptions): Promise<string> {
     if (typeof name !== 'string' || name === '') throw invalid(`Expected the name of the ${kind} to be a text that is not empty`);
     checkLengths(kind, name, options);
-    // It is awaited later, so that the row is written before a COMMIT that follows.
+    // Protects the row's offloaded values from the codec's garbage collection. It is awaited last, so that it does not delay the INSERT
+    // past a COMMIT that follows.
     const marked = markStoredValues(variables);
     const id = randomUUID();
     const optionsText = JSON.stringify(checkedOptions(kind, options));
@@ -178,11 +182,11 @@ function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
 }
 
 function runOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptions {
-  // The rule of a definition is for those of its jobs that have an id.
+  // The default `ifExists` of a job definition applies only to jobs that have an id.
   const ifExists = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
   return {
     onExhausted: own.onExhausted ?? defaults.onExhausted,
-    // The relay orders the rows that name this option.
+    // Leave the default out: the relay sends rows that have this option one at a time for each id.
     ifExists: ifExists === 'keep' ? undefined : ifExists,
     ...keptTimesOf(own.keep ?? {}, defaults.keep ?? {}),
     atMs: own.at === undefined ? undefined : timeOf(own.at),

@@ -1,4 +1,7 @@
-/** The loop that claims rows, sends them, and notes what became of them. */
+/**
+ * The relay of the transactional outbox: a loop that leases due rows of the PostgreSQL table, sends them to the broker, deletes those that
+ * have taken effect, and records the failures of the others.
+ */
 
 import type { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -91,7 +94,7 @@ export function relayOutbox(options: RelayOptions): Relay {
 
   const stopping = new AbortController();
   async function run(): Promise<void> {
-    // A pool of `pg` ends the process if it loses an idle connection and nobody listens. A relay always keeps one.
+    // A pool of `pg` ends the process if it loses an idle connection and has no error listener. A relay always has an idle connection.
     const events = pool as Partial<EventEmitter>;
     events.on?.('error', report);
     const { signal } = stopping;

@@ -1,4 +1,7 @@
-/** The column `options`, which programs in other languages write too. */
+/**
+ * The JSON column `options` of an outbox row, and its validation. Programs in other languages write it too. The broker's limits are checked
+ * here, because the broker itself would refuse a row only after the application's transaction has committed.
+ */
 
 import type { EnqueueOptions } from '@millrace/client';
 import { checkNames, FORMAT } from '@millrace/client/internal';
@@ -29,7 +32,7 @@ export interface RowOptions extends Pick<EnqueueOptions, 'onExhausted' | 'ifExis
   readonly atMs?: number | undefined;
   readonly keepCompletedMs?: number | undefined;
   readonly keepFailedMs?: number | undefined;
-  /** The format of the job's values. Default: 0. */
+  /** The format version of the job's values. This release always writes 2027. A row without it, as older releases wrote, has format 0. */
   readonly edition?: typeof FORMAT | undefined;
   readonly version?: number | undefined;
   readonly businessId?: string | undefined;
@@ -37,7 +40,7 @@ export interface RowOptions extends Pick<EnqueueOptions, 'onExhausted' | 'ifExis
 }
 
 export const KEEP_MS_DEFAULT = 24 * 3_600_000;
-/** Leaves time for a few tries. */
+/** The broker recognizes a repeat by the id, so it must keep the id long enough for a few tries. */
 const KEEP_MS_MIN = 600_000;
 
 /** Limits of the broker, which would refuse a row only after the commit. */
@@ -103,12 +106,18 @@ export function checkLengths(kind: string, name: string, { id, businessId }: Row
   check('an id', id, ID_LENGTH_MAX);
 }
 
-/** Undefined: the run has the default, or what its worker's definition says. A row of format 0 has no such default. */
+/**
+ * What happens after the job's last attempt. Undefined leaves it to the broker's default or to the worker's job definition. A row of the
+ * old format 0 raises an incident by default.
+ */
 export function onExhaustedOf({ onExhausted, edition }: RowOptions): RowOptions['onExhausted'] {
   return onExhausted ?? (edition === undefined ? 'incident' : undefined);
 }
 
-/** Whether no id tells a repeat of this job: a failure frees the id, `ifExists` overrides it, and a sequence need not have one. */
+/**
+ * Whether the job's id cannot reveal a repeat, so that the relay must tag the run in order to find it. A failed run frees its id,
+ * `ifExists` overrides the check of the id, and a run in a sequence need not have an id.
+ */
 export function isKnownByTag(options: RowOptions): boolean {
   const { ifExists = 'keep', sequence } = options;
   return onExhaustedOf(options) !== 'incident' || ifExists !== 'keep' || sequence !== undefined;

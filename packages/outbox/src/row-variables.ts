@@ -1,4 +1,7 @@
-/** Encodes the variables of a row once for several tries, each of which would upload its large values anew. */
+/**
+ * Encodes the variables of an outbox row with the client's payload codec, and caches the result. Otherwise each try to send the row would
+ * upload its large values to the object store again.
+ */
 import { createHash } from 'node:crypto';
 import type { Client } from '@millrace/client';
 import { parseJson, stringifyJson } from '@millrace/client/internal';
@@ -6,7 +9,9 @@ import { withBinaryValues } from './binary-values.ts';
 import type { Row } from './table.ts';
 
 const ROWS_MAX = 1_000;
-/** Nothing refers to the objects of an unsent row, so a sweep may delete older ones. */
+/**
+ * How long a result is cached. The cluster has no reference to the uploads of an unsent row, so garbage collection may delete older ones.
+ */
 const KEEP_MS_MAX = 600_000;
 /** Most characters of encoded variables that are kept. */
 const LENGTH_MAX = 65_536;
@@ -25,7 +30,7 @@ export class RowVariables {
     const { codec } = this.#client;
     if (codec === undefined) return parseJson(row.variables) as object;
     for (const [key, { untilMs }] of this.#kept) if (untilMs <= Date.now() || this.#kept.size > ROWS_MAX) this.#kept.delete(key);
-    // A failed row may be corrected in the table.
+    // The cache key includes the variables, because an operator may correct a failed row in the table.
     const key = createHash('sha256').update(row.id).update(row.variables).digest('base64');
     const known = this.#kept.get(key);
     if (known !== undefined) return known.variables;

@@ -1,11 +1,16 @@
-/** Seals the values of a new row that a codec of this process names. */
+/**
+ * Encrypts ("seals") the variables of a new outbox row, if a payload codec in this process is configured to encrypt them, so that they
+ * never reach the table in plain text. An encrypted value is an "envelope": a JSON object with the member `millrace:codec`.
+ */
 import { parseJson, stringifyJson } from '@millrace/client/internal';
 import { withBinaryValues } from './binary-values.ts';
 import { invalid } from './table.ts';
 
 type Seal = (variables: object) => Promise<object>;
 
-/** `@millrace/codec` keeps there, by each sealed name in lower case, the function that seals it, or null if several codecs do. */
+/**
+ * The global under which `@millrace/codec` maps each name to encrypt, in lower case, to its function, or to null if several codecs have it.
+ */
 const SEALERS = Symbol.for('millrace.codec.rowSealers');
 
 /** Takes and gives JSON. Undefined if there is nothing to seal. Throws INVALID_ARGUMENT if more than one codec applies. */

@@ -1,7 +1,11 @@
-/** A sweep asks the cluster which objects are needed, so it must hear of those that a waiting or failed row refers to. */
+/**
+ * Protects the values that the payload codec has offloaded to an object store, if an outbox row refers to them. The store's garbage
+ * collection (`sweep`) asks only the cluster which objects are needed, and does not see the table. So this leaves a marker in the store,
+ * after which a sweep insists on being given the rows.
+ */
 
 const REFERENCE = /"object":"([0-9a-f]{32})"/g;
-/** `@millrace/codec` keeps there, by the id of an object, a function that marks its store and never rejects. */
+/** The global under which `@millrace/codec` maps the id of an object to a function that marks its store and never rejects. */
 const MARKERS = Symbol.for('millrace.codec.outboxMarkers');
 let hasWarned = false;
 

@@ -1,4 +1,7 @@
-/** The table. Its statements are in ../outbox.sql, and docs/guide/outbox.md describes it. */
+/**
+ * The PostgreSQL table of the transactional outbox, and the statements of the relay that sends its rows to the broker. The relay claims
+ * (leases) rows, tries to send them, and settles them: it deletes each row or records its failure. The SQL is in ../outbox.sql.
+ */
 import { MillraceError } from '@millrace/client';
 import { checkNames } from '@millrace/client/internal';
 import { claimSql, schemaSql, settleSql, unmarkSql } from './gen/sql.ts';
@@ -23,9 +26,12 @@ export interface Row {
   readonly options: string;
   readonly tries: number;
   readonly age_ms: number;
-  /** For how long an earlier try may have taken effect; null if none has. */
+  /** The time since the first try that may have taken effect without being confirmed; null if there is no such try. */
   readonly unsure_ms: number | null;
-  /** 1: the table notes that this try, and all that may have taken effect, are ones of a job with a lasting request id. */
+  /**
+   * 1 for a job that may be sent with a request id, which the broker remembers for 24 hours: every earlier unconfirmed try had it too.
+   * `unmark` withdraws this.
+   */
   readonly lasting?: number;
 }
 

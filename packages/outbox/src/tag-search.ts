@@ -1,13 +1,17 @@
 /**
- * Looks for the run of a job whose earlier try no lasting request id covers: a relay of an old release has made it, the broker had
- * no room for the request id, or it is more than a day old.
+ * Searches by tag for the run (the enqueued job) that an earlier try of an outbox row may have started. This is needed when the broker
+ * would not recognize a repeat by its request id: a relay of an old release sent none, the broker was at its limit of request ids, or the
+ * try is more than a day old.
  */
 import type { Client } from '@millrace/client';
 import { type History, hasInstance, InDoubt, isVisible, MARGIN_MS, tagOf } from './earlier-tries.ts';
 import type { RowOptions } from './row-options.ts';
 import type { Row } from './table.ts';
 
-/** For a row that was last sent when it became unsure. Undefined: that call may still be under way. */
+/**
+ * `row.unsure_ms` must be the time since the row was last sent. Resolves with undefined if that call may still be under way, and throws
+ * `InDoubt` if the run may have existed without a trace.
+ */
 export async function hasStartedRun(
   client: History & Partial<Pick<Client, 'runs'>>,
   row: Row,

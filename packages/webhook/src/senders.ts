@@ -1,4 +1,4 @@
-/** What the sender behind a signature scheme expects of its receiver. */
+/** Attaches to a webhook's signature check what its sender, such as GitHub or Slack, expects of the receiver. */
 
 export interface Sender {
   /** The largest body that it sends. */

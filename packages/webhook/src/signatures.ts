@@ -96,7 +96,7 @@ export function standardWebhooks(secrets: Secrets, options: ToleranceOptions = {
   return (body, headers) => {
     const header = (name: string): string => headers.get(`webhook-${name}`) ?? headers.get(`svix-${name}`) ?? '';
     const [id, seconds, given] = [header('id'), header('timestamp'), withPrefix(header('signature').split(' '), 'v1,')];
-    // A program may take the id from either header, so neither may have an unsigned one.
+    // A program may read the event's id from `webhook-id` or `svix-id`, so both must equal the signed id.
     return id !== '' && (headers.get('svix-id') ?? id) === id && isFresh(seconds) && matches(`${id}.${seconds}.`, body, given);
   };
 }

@@ -80,7 +80,7 @@ const JOB_NAMES = {
   queue: true,
   tenantId: true,
 } satisfies Record<keyof WebhookJob, true>;
-/** A signature with the default tolerance is valid for so long. */
+/** With the default tolerance, a signed request can be replayed for this long, so its id must be kept at least as long. */
 const KEEP_MS_MIN = 600_000;
 const RETRY_AFTER_SECONDS = 5;
 const HEADERS_BY_STATUS: Readonly<Record<number, Record<string, string>>> = {
@@ -197,7 +197,7 @@ function textOf(name: string, value: unknown): string {
   throw invalid(`Expected ${name} to be a text or a number from the event, but got ${value === '' ? "''" : typeof value}`);
 }
 
-/** What a corrected program or a recovered broker would take is 5xx, so that the event is not lost. */
+/** Errors that a corrected program or a recovered broker would not repeat get 5xx, so that the sender retries and the event is not lost. */
 function answerOf(error: unknown): Response {
   if (MillraceError.is(error) && error.details.typedReason === 'MESSAGE_TOO_LARGE') return answer(413, 'The event is too large');
   // Not 410, at which some senders disable the whole endpoint.

@@ -1,4 +1,4 @@
-/** What a layout yields: shapes, edges and labels, in units of the diagram. */
+/** The types that the automatic BPMN diagram layout produces: shapes, edges and labels, in the units of the diagram. */
 
 export interface Point {
   readonly x: number;
@@ -31,7 +31,7 @@ export interface Part {
   readonly label?: Bounds | undefined;
 }
 
-/** Its top left corner is at 0, 0. */
+/** A laid-out process, sub-process or part of one. Its top left corner is at 0, 0. */
 export interface Drawing extends Size {
   /** The y of its first row, where a flow from outside meets it. */
   readonly axis: number;
@@ -48,7 +48,7 @@ export function moved(parts: readonly Part[], by: Point): Part[] {
   }));
 }
 
-/** Returns what the layout has put into a map before. */
+/** Looks up a key that an earlier phase of the layout must have put into the map, and throws if it is missing. */
 export function known<Key, Value>(map: ReadonlyMap<Key, Value>, key: Key): Value {
   const value = map.get(key);
   if (value === undefined) throw new Error('Expected the layout to have placed each element');

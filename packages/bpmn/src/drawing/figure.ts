@@ -1,4 +1,7 @@
-/** One node with its label, its content and its boundary events. Its middle is at x 0, and the line of its flows at y 0. */
+/**
+ * Draws one node of a BPMN diagram with its label, its content and its boundary events. Coordinates are relative to the node: its middle is
+ * at x = 0, and the line on which its sequence flows enter and leave is at y = 0.
+ */
 import { type Bounds, type Drawing, type Element, moved, type Part } from './drawing.ts';
 import { labelSize } from './label-size.ts';
 

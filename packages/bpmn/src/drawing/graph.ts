@@ -4,7 +4,7 @@ import type { Element } from './drawing.ts';
 /** A sequence flow, or the association of a boundary event with its compensation handler. */
 export interface Flow {
   readonly element: Element;
-  /** `from`, or the boundary event of it where the flow begins. */
+  /** The element at which the flow begins: the node `from` itself, or one of its boundary events. */
   readonly source: Element;
   readonly from: Element;
   readonly to: Element;

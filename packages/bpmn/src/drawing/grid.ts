@@ -1,6 +1,6 @@
 /**
- * Gives each node a column and a row. The longest path is the first row; each branch, loop and bypass gets a lane of its own
- * below all that it encloses. So the blocks of a structured process do not cross.
+ * The first phase of the BPMN diagram layout: gives each node a column and a row. The longest path takes the first row. Each branch, loop
+ * and bypass gets a row of its own below everything that it encloses, so the flows of a well-nested process do not cross.
  */
 import { type Element, known } from './drawing.ts';
 import { type Flow, type Graph } from './graph.ts';
@@ -46,7 +46,7 @@ function columnsOf(order: readonly Element[], outgoing: Outgoing): Map<Element, 
   const next = (node: Element): Element[] => outgoing(node).flatMap(({ to }) => (known(places, to) > known(places, node) ? to : []));
   const entries = Map.groupBy(order.flatMap(next), (node) => node);
   const isJoin = (node: Element): boolean => (entries.get(node)?.length ?? 0) > 1;
-  /** Of the nodes that lead to no join: the columns from each to the end of its branch. */
+  /** For each node that leads to no join: the number of columns from it to the end of its branch. */
   const lengths = new Map<Element, number>();
   for (const node of order.toReversed())
     if (!isJoin(node) && next(node).every((to) => lengths.has(to)))
@@ -86,7 +86,7 @@ class Rows {
     return known(this.#columns, from) < known(this.#columns, to);
   }
 
-  /** Puts a path into one row, up to its end or to a node that has a place. Then adds what branches off it, the innermost first. */
+  /** Puts a path into one row, up to its end or to a node that is already placed. Then adds what branches off it, the innermost first. */
   addBranch(first: Element, entry?: Flow): void {
     const path: Element[] = [];
     const links = entry ? [entry] : [];

@@ -1,12 +1,15 @@
 /**
- * Decides how each flow gets from its source down to its lane, and from there up to its target. It runs straight where the
- * cells between are empty, and otherwise on a track of its own in the gap beside the column. So no flow meets a shape.
+ * Routes the sequence flows of a BPMN diagram whose nodes are on a grid. A flow goes from its source down to its "lane", the grid row in
+ * which it runs sideways, and from there up to its target. A vertical leg runs straight if the cells on its way are empty, and otherwise on
+ * a "track" of its own in the gap beside the column. So no flow meets a shape.
  */
 import { type Element, known } from './drawing.ts';
 import { type Flow, type Graph } from './graph.ts';
 import type { Grid } from './grid.ts';
 
-/** `level`: the end is in the lane. `below`: straight through its lower side. `track`: through the gap beside it. */
+/**
+ * How a flow connects a node with its lane. `level`: the node is in the lane. `below`: through its lower side. `track`: through the gap.
+ */
 export type Leg = 'level' | 'below' | 'track';
 
 export interface Route {
@@ -26,7 +29,7 @@ export function routesOf({ nodes, flows, boundaryEvents }: Graph, { columns, row
     const isInTheWay = (other: Element): boolean => known(rows, other) > row && known(rows, other) <= lane;
     return isOpenBelow && !known(byColumn, known(columns, node)).some(isInTheWay) ? 'below' : 'track';
   };
-  // An event has its label there.
+  // Whether a flow may use a node's lower side. An event has its label there, and an activity may have boundary events there.
   const isOpenBelow = (node: Element): boolean => !node.$instanceOf('bpmn:Event') && !boundaryEvents.has(node);
   const outs = new Map(
     flows.map((flow) => [flow, legOf(flow.from, known(lanes, flow), flow.source !== flow.from || isOpenBelow(flow.from))]),

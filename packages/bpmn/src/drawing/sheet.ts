@@ -1,4 +1,8 @@
-/** Turns the grid of a connected graph into coordinates. Columns, gaps and rows are as small as their content allows. */
+/**
+ * The last phase of the BPMN diagram layout: turns the grid of a connected graph into coordinates. Columns, rows and the gaps between
+ * columns are as small as their content allows. A flow runs sideways in a row, its "lane". Where a shape is in its way, it runs up or down
+ * on a "track", a vertical line in a gap.
+ */
 import { type Bounds, type Drawing, type Element, known, moved, type Part, type Point } from './drawing.ts';
 import { type Figure, figureOf } from './figure.ts';
 import { type Graph } from './graph.ts';
