@@ -49,18 +49,21 @@ test('a checkpoint keeps all output before it, and none behind it', async () => 
   expect(await outputOf(client, key)).toEqual(['0', '1', '2', '3', '4', '5']);
 });
 
-test.each(['fail', 'incident'] as const)('the retry of a caller after %s supersedes its failed descendants', async (onExhausted) => {
+test.each(['fail', 'incident', 'undo'] as const)('the retry of a caller after %s supersedes its failed descendants', async (end) => {
   await using broker = await createTestBroker({ history: true });
   const { client } = broker;
   let isFixed = false;
   await using _ = broker
     .worker({ logFailures: false })
-    .task('parent', (_job, ctx) => ctx.call('child', { job: 'child' }, {}))
+    .task('parent', async (_job, ctx) => {
+      await ctx.step('reserve', () => 1, end === 'undo' ? { undo: () => {} } : {});
+      await ctx.call('child', { job: 'child' }, {});
+    })
     .task('child', (_job, ctx) => ctx.call('leaf', { job: 'leaf' }, {}))
     .task('leaf', () => (isFixed ? {} : Promise.reject(new NonRetryable('down'))))
     .run();
   const failed = () => Array.fromAsync(client.runs.list({ job: ['child', 'leaf'], state: 'failed' }));
-  const { key } = await client.enqueue('parent', {}, { onExhausted });
+  const { key } = await client.enqueue('parent', {}, { onExhausted: end === 'incident' ? end : 'fail' });
   await broker.advance('1m');
   const children = await failed();
   expect(children).toHaveLength(2);

@@ -1,10 +1,22 @@
 /** Projects that runs leave the lists: they are deleted, get a new key, or are superseded by the retry of their caller. */
+import { markOf } from '../../../../core/protocol/entry-values.ts';
+import { ENTRY_KINDS } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_STATES } from '../journal-collection.ts';
 import { HAS_REMOVED_RUNS } from '../meta.ts';
 import { type Removal, removalNote } from '../removed-runs.ts';
 import { change } from '../statements.ts';
 import type { Tables } from './tables.ts';
 
-const FAILED_DESCENDANTS = `WITH RECURSIVE tree (key) AS (SELECT key FROM instance WHERE parent = ?1
+/** The highest value of a column among the finished steps, sleeps and waits of the caller. */
+const lastFinished = (column: string): string => `(SELECT coalesce(max(+e.${column}), -1) FROM journal_entry e
+  WHERE e.instance = ?1 AND e.place IS NOT NULL AND e.kind != ${ENTRY_KINDS.indexOf('CALL')}
+  AND e.state = ${ENTRY_STATES.indexOf('COMPLETED')})`;
+
+/** The caller has gone on after the end of the child `i`, so a retry keeps that outcome, unless the caller was undone. */
+const IS_HANDLED = `i.key < ${lastFinished('key')} AND i.ended <= ${lastFinished('started')}
+  AND NOT EXISTS (SELECT 1 FROM journal_entry e WHERE e.instance = ?1 AND e.correlation = '${markOf('UNDOING')}')`;
+
+const FAILED_DESCENDANTS = `WITH RECURSIVE tree (key) AS (SELECT i.key FROM instance i WHERE i.parent = ?1 AND NOT (${IS_HANDLED})
   UNION ALL SELECT c.key FROM tree JOIN instance c ON c.parent = tree.key)
   SELECT key FROM tree WHERE EXISTS (SELECT 1 FROM run r WHERE r.key = tree.key AND +r.failed = 1 AND r.retried_as IS NULL)`;
 

@@ -4,7 +4,6 @@ import { columnOf, FILTER_COLUMNS } from './columns.ts';
 import { ALL, type FilterContext, isObject, joined, type LooseFilter, type Result } from './conditions.ts';
 import { conditionSql } from './field-sql.ts';
 import { relatedFields } from './related-sql.ts';
-import { RETRIED_CHILDREN } from './run-sql.ts';
 import { invalid, namedField } from './values.ts';
 
 /** States of items that have not ended. */
@@ -43,9 +42,5 @@ function fieldsSql(context: FilterContext, filter: LooseFilter): Result {
   parts.push(...(related?.sql(context, filter) ?? []));
   // This condition is redundant, but lets the database use the partial indexes of open jobs and user tasks.
   if (OPEN_STATES[collection]?.includes(filter['state']) === true) parts.push({ text: 'x.ended IS NULL', parameters: [] });
-  // Whoever leaves out the runs that a retry has replaced means these, too, although they have no next key of their own.
-  const { nextKey } = filter;
-  if (collection === 'runs' && isObject(nextKey) && nextKey['$exists'] === false)
-    parts.push({ text: `x.key NOT IN ${RETRIED_CHILDREN}`, parameters: [] });
   return joined('AND', parts);
 }

@@ -18,12 +18,8 @@ const ofIncident = (column: string): string =>
   `CASE WHEN x.incidents > 0 THEN (SELECT min(n.${column}) FROM incident n WHERE n.instance = x.key AND +n.state = 0) END`;
 const INCIDENT = ofIncident('message');
 
-/** The keys of the failed runs that were called by a failed run which has been retried. That retry has taken their place, too. */
-export const RETRIED_CHILDREN = `(SELECT c.key FROM run p JOIN instance c ON c.root = p.key WHERE p.failed = 1 AND p.retried_as IS NOT NULL
-  AND (SELECT f.failed FROM run f WHERE f.key = c.key) = 1)`;
-
-/** Whether the row `r` is a failed run that was not retried. An index covers the columns of `r`. */
-export const IS_UNRETRIED_FAILURE = `r.failed = 1 AND r.retried_as IS NULL AND r.key NOT IN ${RETRIED_CHILDREN}`;
+/** Whether the row `r` is a failed run that was not retried. An index covers this condition. */
+export const IS_UNRETRIED_FAILURE = 'r.failed = 1 AND r.retried_as IS NULL';
 
 /** The run's state as the job `o` stores it, without the flag `LACKS_WORKER` that is added to it. */
 const RUN_STATE = `o.run_state % ${LACKS_WORKER}`;
