@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { type Field, int, list, shape, since, text, word } from '../../broker/src/core/protocol/field.ts';
+import { enumValue, type Field, int, list, shape, since, text } from '../../broker/src/core/protocol/field.ts';
 import { valueType } from '../../broker/src/core/protocol/value-type.ts';
 import { type Declarations, declarationsIn, schemaOf, schemaProblems } from './record-schema.ts';
 import { releases, SCHEMA_FILE } from './releases.ts';
@@ -14,7 +14,7 @@ test('all that is new since the last release names a feature level, and nothing 
   expect(schemaProblems(JSON.parse(readFileSync(SCHEMA_FILE, 'utf8')), releases.at(-1)?.level ?? 0, build)).toEqual([]);
 });
 
-const FIELDS = { kind: word(['PLAIN'], 'PLAIN'), parts: list(shape({ name: text() })), count: int(1) };
+const FIELDS = { kind: enumValue(['PLAIN'], 'PLAIN'), parts: list(shape({ name: text() })), count: int(1) };
 
 type Order = Partial<Parameters<typeof valueType<Record<string, number>, Record<string, Field<unknown>>>>[0]>;
 
@@ -34,8 +34,8 @@ test.each([
   ['ORDER.note is new', withFields({ note: since(1, text()) })],
   ['ORDER.note is of level 3', withFields({ note: since(3, text()) })],
   ['ORDER.parts.size is new', withFields({ parts: list(shape({ name: text(), size: int() })) })],
-  ['ORDER.kind EXPRESS is new', withFields({ kind: word(['PLAIN', 'EXPRESS'], 'PLAIN') })],
-  ["ORDER.kind PLAIN was '0' and is '1'", withFields({ kind: word(['EXPRESS', 'PLAIN'], 'PLAIN', { EXPRESS: 2 }) })],
+  ['ORDER.kind EXPRESS is new', withFields({ kind: enumValue(['PLAIN', 'EXPRESS'], 'PLAIN') })],
+  ["ORDER.kind PLAIN was '0' and is '1'", withFields({ kind: enumValue(['EXPRESS', 'PLAIN'], 'PLAIN', { EXPRESS: 2 }) })],
   ["ORDER.count was '2 int = 1' and is '2 int = 5'", withFields({ count: int(5) })],
   ["ORDER.count was '2 int = 1' and is '2 text = 1'", withFields({ count: text('1') })],
   ['ORDER.count is gone', build({ fields: { kind: FIELDS.kind, parts: FIELDS.parts } })],
@@ -52,6 +52,6 @@ test.each([
 });
 
 test('additions at the next level are accepted', () => {
-  const fields = { ...FIELDS, kind: word(['PLAIN', 'EXPRESS'], 'PLAIN', { EXPRESS: 2 }), note: since(2, shape({ text: text() })) };
+  const fields = { ...FIELDS, kind: enumValue(['PLAIN', 'EXPRESS'], 'PLAIN', { EXPRESS: 2 }), note: since(2, shape({ text: text() })) };
   expect(problemsOf(build({ intents: { PLACE: 0, SPLIT: 1 }, intentLevels: { SPLIT: 2 }, fields }, refund(2)))).toEqual([]);
 });

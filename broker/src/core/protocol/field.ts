@@ -194,9 +194,6 @@ export function enumValue<const W extends readonly string[]>(
   };
 }
 
-/** The former name of {@link enumValue}. The schema that is recorded for each release, and its test, still use it. */
-export const word = enumValue;
-
 /** A list of one kind. */
 export function list<T>(item: Field<T>): Field<readonly T[]> & { readonly item: Field<T> } {
   return {
