@@ -1,6 +1,6 @@
 /**
- * The ways in which people mistype the cell of a decision table so that it is valid FEEL with another meaning. Each is
- * recognized by the outline of the cell's tokens.
+ * Recognizes typing mistakes in the cells of DMN decision tables that leave valid FEEL with another meaning, such as `1,000` (two tests) or
+ * `Hotel` (a variable). Each mistake is found by a pattern over the cell's *outline*, which has one letter or symbol for each token.
  */
 import { type Token, tokenize } from '../feel/lexer.ts';
 import { isProblem } from '../protocol/problem.ts';
@@ -8,7 +8,7 @@ import { isProblem } from '../protocol/problem.ts';
 /** What the rest of the file says about the cells of one column. */
 export interface Column {
   readonly isInput: boolean;
-  /** Modelers preset `string`, and many leave it, so that type says little. */
+  /** The column's type. `string` says little, because modeling tools preset it and many authors leave it. */
   readonly type: 'number' | 'boolean' | 'temporal' | 'string' | 'other';
   /** Whether a cell has a number such as 0.5 or 1.125, whose point cannot separate thousands. */
   readonly hasFractions: boolean;
@@ -54,7 +54,10 @@ export function operandsOf(tokens: readonly Token[]): readonly string[] {
 export interface Mistake {
   /** What the cell does instead of what it seems to, and the remedy. */
   readonly text: string;
-  /** False for a word that is right if the process has such a variable, which the file cannot tell. */
+  /**
+   * Whether it is certainly a mistake. False for a bare word that would be right if the process had such a variable, which the file cannot
+   * tell.
+   */
   readonly isEvident: boolean;
 }
 
@@ -145,7 +148,7 @@ function inNumbers({ tokens, outline }: Part, { isInput, hasFractions }: Column)
   return `has the number ${Number(grouped)}, because a point begins the fraction. Write ${grouped.replace('.', '')} or ${Number(grouped)}`;
 }
 
-/** A table may read any variable of its process, so a word counts only where nothing speaks for a variable. */
+/** A table may read any variable of its process, so a bare word is reported only if nothing in the file suggests a variable. */
 function inWords({ tokens, outline }: Part, { isInput, type, variables, strings }: Column): Mistake | string | undefined {
   if (isInput && /^[sn]([|&][sn])+$/.test(outline)) return 'never matches. Separate the values with commas';
   const names = tokens.filter(({ kind, text }) => kind === 'name' && !OUTLINES.has(text)).map(({ text }) => text);

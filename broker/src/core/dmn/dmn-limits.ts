@@ -1,4 +1,4 @@
-/** Limits of decision models and of their evaluation. */
+/** Limits of DMN decision models and of their evaluation. Each constant is the most that is allowed. */
 
 /** Decisions and knowledge models of a file. */
 export const GRAPH_NODES_MAX = 2_000;

@@ -65,7 +65,7 @@ function decisionOf({ decisions }: DecisionGraph, id: string): Decision {
   return decision;
 }
 
-/** Levels of a decision inside of the one that requires it. */
+/** The share of the budget's limit on stack depth that a required decision takes while it is evaluated. */
 const DECISION_LEVELS = 2;
 
 function evaluateNode(decision: Decision, scope: Scope, run: DecisionRun): FeelValue {

@@ -1,4 +1,4 @@
-/** Evaluates the logic of decisions and knowledge models, part by part. */
+/** Evaluates the logic (boxed expressions) of DMN decisions and knowledge models, part by part. */
 import type { Scope } from '../feel/expression.ts';
 import { EvaluationError } from '../feel/run.ts';
 import { contextOf, type FeelFunction, type FeelValue, isContext, isFunction, isList } from '../feel/value.ts';
@@ -10,14 +10,14 @@ import { evaluateTable } from './evaluate-table.ts';
 type LogicOf<Type extends Logic['type']> = Extract<Logic, { readonly type: Type }>;
 
 /**
- * The value of the logic. A decision table that is the whole logic fills the trace. Tables inside
- * of other logic fill a trace that is not used.
+ * Returns the value of the logic. If the logic is a decision table, `trace` gets its inputs and matched rules. Those of nested tables are
+ * dropped.
  */
 export function evaluateLogic(logic: Logic, scope: Scope, run: DecisionRun, trace: TableTrace = noTrace()): FeelValue {
   return run.budget.nested(LOGIC_LEVELS, () => valueOf(logic, scope, run, trace));
 }
 
-/** Levels of logic inside of other logic. */
+/** The share of the budget's limit on stack depth that each nested piece of logic takes. */
 const LOGIC_LEVELS = 5;
 
 function valueOf(logic: Logic, scope: Scope, run: DecisionRun, trace: TableTrace): FeelValue {
@@ -147,7 +147,7 @@ function itemsOf(value: FeelValue): readonly FeelValue[] {
   return isList(value) ? value : [value];
 }
 
-/** The results so far. The list itself grows, and would contain itself when a result contains it. */
+/** Copies the results so far for the variable `partial`. The list itself still grows, and would contain itself if a result contained it. */
 function copied(results: readonly FeelValue[], run: DecisionRun): readonly FeelValue[] {
   run.budget.step(results.length);
   return results.slice();

@@ -1,6 +1,6 @@
 /**
- * What all readers of logic need: the types that the file defines, the compiler of its expressions,
- * and a list of its problems. A reader lives as long as one file is read.
+ * The shared state for reading the logic of one DMN file: the types that the file defines, the compiler of its FEEL expressions, and its
+ * problems and warnings.
  */
 import { unknownFunctionText } from '../feel/calls.ts';
 import { compileExpression, compileUnaryTests, type Declarations, type Expression } from '../feel/expression.ts';
@@ -129,10 +129,7 @@ function spacedNames(names: ReadonlySet<string>): ReadonlySet<string> {
   return new Set(words.filter((name) => name.length > 1 && !isExpression(name)).map((name) => name.join(' ')));
 }
 
-/**
- * Whether the words are an expression such as `a and b`. Zeebe 8.6 reads them as one, so they are
- * no name.
- */
+/** Whether the words are an expression such as `a and b`. Zeebe 8.6 reads such words as an expression, so they must not count as a name. */
 function isExpression(words: readonly string[]): boolean {
   return words.length % 2 === 1 && words.every((word, i) => WORD_OPERATORS.has(word) === (i % 2 === 1));
 }

@@ -12,14 +12,16 @@ const CELLS: ReadonlySet<string> = new Set(['inputEntry', 'outputEntry', 'defaul
 const DECLARING: ReadonlySet<string> = new Set(['variable', 'inputData', 'formalParameter', 'businessKnowledgeModel']);
 const NUMBERS = /^(number|integer|long|double)$/;
 
-/** What a file says about its words. */
+/** What the whole file tells about bare words in cells: the names that it uses as variables, and its string literals. Also its tables. */
 interface Vocabulary {
   readonly variables: Set<string>;
   readonly strings: Set<string>;
   readonly tables: { readonly table: XmlElement; readonly owner: XmlElement }[];
 }
 
-/** Returns at most {@link PROBLEMS_MAX} warnings. With `onlyEvident`, they are those for which a strict deployment is refused. */
+/**
+ * Returns at most {@link PROBLEMS_MAX} warnings. `onlyEvident` keeps only the certain mistakes, for which a strict deployment is refused.
+ */
 export function tableWarnings(root: XmlElement, onlyEvident = false): readonly ModelProblem[] {
   const vocabulary: Vocabulary = { variables: new Set(), strings: new Set(), tables: [] };
   for (const owner of root.children) collect(owner, owner, vocabulary);

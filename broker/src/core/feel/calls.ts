@@ -1,4 +1,4 @@
-/** Finds the functions that an expression calls, without evaluating it. */
+/** Finds the functions that a FEEL expression calls, without evaluating it. */
 import { findByNames, findByPosition } from './builtins/registry.ts';
 import { childrenOf, declaredNames } from './names.ts';
 import type { Arguments, Node } from './node.ts';

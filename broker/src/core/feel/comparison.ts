@@ -1,4 +1,4 @@
-/** Compares values. The result is `undefined` where FEEL defines none. */
+/** Compares FEEL values. The result is `undefined` where FEEL defines none. */
 
 import { durationNanos } from './duration.ts';
 import { expectReadable } from './envelope.ts';

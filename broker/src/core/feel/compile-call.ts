@@ -1,4 +1,4 @@
-/** Compiles functions and their calls. Functions of the expression come before built-in ones. */
+/** Compiles FEEL functions and their calls into closures. A function that the expression defines takes precedence over a built-in one. */
 
 import type { Builtin } from './builtins/builtin.ts';
 import { findByNames, findByPosition } from './builtins/registry.ts';

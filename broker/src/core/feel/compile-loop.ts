@@ -1,4 +1,4 @@
-/** Turns loops into code: `for`, `some` and `every`. */
+/** Compiles FEEL's loops into closures: `for`, `some` and `every`. */
 
 import { namesOf } from './names.ts';
 import type { Iterator, Node } from './node.ts';

@@ -1,4 +1,4 @@
-/** Turns paths and filters into code. */
+/** Compiles FEEL's paths (`a.b`) and filters (`a[b]`) into closures. */
 
 import { Envelope } from './envelope.ts';
 import { MEMBER_LEVELS } from './levels.ts';

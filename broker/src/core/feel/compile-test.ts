@@ -1,4 +1,4 @@
-/** Turns tests of an input value into code: `in`, and the input entries of decision tables. */
+/** Compiles FEEL's unary tests of an input value into closures: those after `in`, and the input entries of decision tables. */
 import { equalValues } from './comparison.ts';
 import type { RangeNode, Test } from './node.ts';
 import { compare, isBetween } from './operation.ts';

@@ -1,4 +1,4 @@
-/** Compiles a parsed expression into closures. The evaluation does not read the syntax tree. */
+/** Compiles a parsed FEEL expression into closures. The evaluation does not read the syntax tree. */
 
 import { compileCall, compileFunction, compileInvoke, compileMethod } from './compile-call.ts';
 import { compileFor, compileQuantified } from './compile-loop.ts';
@@ -20,7 +20,7 @@ import { contextOf, type FeelValue, kindOf } from './value.ts';
  */
 export function compileNode(root: Node, functions: ReadonlySet<string>, types: NamedTypes): Code {
   const own = declaredNames(root);
-  // The sets are not joined: `functions` has every name and id of a DMN file, and each cell is an expression.
+  // The two sets are not merged, which would be slow: `functions` has every name and id of a DMN file, and each of its cells is compiled.
   const isDeclared = (name: string): boolean => own.has(name) || functions.has(name);
   const part: CompilePart = (node) => compilePart(node, part, isDeclared, types);
   return part(root);

@@ -1,4 +1,4 @@
-/** Reads the tokens of an expression one after another and reports the first syntax error. */
+/** Reads the tokens of a FEEL expression one after another for the parsers, and reports the first syntax error. */
 
 import type { Token } from './lexer.ts';
 import { EXPRESSION_DEPTH_MAX } from './limits.ts';

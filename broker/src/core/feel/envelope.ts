@@ -1,4 +1,8 @@
-/** Values that the codec of an SDK has written (docs/reference/codec-format.md). An expression can pass them on, but not read them. */
+/**
+ * Envelopes in FEEL. The payload codec of an SDK can replace a variable's value with an *envelope*: a JSON object that stands for
+ * encrypted, binary or externally stored data (docs/reference/codec-format.md). The broker cannot see that data, so an expression can pass
+ * an envelope on, but fails if it reads one.
+ */
 import { EvaluationError } from './run.ts';
 import { type FeelContext, type FeelValue, isContext, type Unreadable } from './value.ts';
 
@@ -7,7 +11,7 @@ export const ENVELOPE_MEMBER = 'millrace:codec';
 
 const REMEDY = 'An expression can only copy it, or compare it with null. Let a worker return what is needed as a variable of its own';
 
-/** The functions that only move their arguments from this index on. */
+/** For each built-in function that only passes some arguments on without reading them: the index of the first such argument. */
 const FIRST_MOVED: ReadonlyMap<string, number> = new Map([
   ['is defined', 0],
   ['get or else', 0],
@@ -37,7 +41,10 @@ export function envelopeFields(value: FeelValue): FeelContext | undefined {
   return fields !== undefined && isContext(fields) && fields.get('v') !== undefined ? fields : undefined;
 }
 
-/** Ends the evaluation for an envelope. The kind is that of a limit, which no knowledge model turns into null. */
+/**
+ * Ends the evaluation if the value is an envelope. The failure has the kind `limit`, because a DMN knowledge model turns other failures
+ * into null, which would hide the mistake.
+ */
 export function expectReadable(value: FeelValue): void {
   if (value instanceof Envelope) throw new EvaluationError('limit', value.problem);
 }

@@ -79,8 +79,8 @@ export function compileUnaryTests(text: string, declarations: Declarations = NO_
 }
 
 /**
- * The variables and their members that an expression of a BPMN file may read. It parses the text again: only
- * incidents ask, and no expression should keep its tree for them.
+ * The variables and their members that an expression of a BPMN file may read. It parses the text again, because only the description of an
+ * incident needs this, which is too rare to keep every syntax tree in memory.
  */
 export function readPaths({ text }: Expression): readonly (readonly string[])[] {
   const node = syntaxTreeOf(text);

@@ -1,6 +1,6 @@
 /**
- * Reads and writes the numbers of JSON without changing their value. One that a double or a 64-bit integer holds has the
- * form that Zeebe 8.6 gives it.
+ * Reads and writes the numbers of JSON without changing their value. A number that fits a double or a 64-bit integer is written as Zeebe
+ * 8.6 writes it.
  */
 import { type Decimal, formatDecimal, PRECISION_DIGITS, parseDecimal, powerOfTen } from './decimal.ts';
 import { SCALE_MAX } from './limits.ts';
@@ -11,7 +11,10 @@ const DOUBLE_DIGITS = 15;
 /** Estimated length of a number that a double holds. */
 const DOUBLE_LENGTH = 24;
 
-/** The texts of numbers that were read, and that no double holds. Arithmetic makes new objects, so these were only passed on. */
+/**
+ * The original JSON text of each number that no double holds, so that it is written back unchanged. Arithmetic makes new objects, so a
+ * number in this map was only passed on.
+ */
 const readTexts = new WeakMap<Decimal, string>();
 
 /** Undefined for a number beyond {@link SCALE_MAX}. */
@@ -28,7 +31,7 @@ export function numberFromJson(text: string): FeelNumber | undefined {
   return exact;
 }
 
-/** Only a result that arithmetic had to round, such as that of `1 / 3`, becomes the nearest double. */
+/** Writes a number exactly. Only a result that arithmetic had to round, such as that of `1 / 3`, becomes the nearest double. */
 export function numberToJson(n: FeelNumber): string {
   if (typeof n === 'number') return String(n);
   const text = readTexts.get(n);

@@ -1,6 +1,6 @@
 /**
- * Reads JSON texts as values and writes values as JSON. Numbers keep all their digits, and entries
- * their order. Values that JSON does not have are written as Zeebe 8.6 writes them.
+ * Converts between JSON texts and FEEL values. Numbers keep all their digits, and entries their order. Values that JSON does not have are
+ * written as Zeebe 8.6 writes them.
  */
 
 import { formatDay } from './calendar.ts';
@@ -20,7 +20,10 @@ export function fromJson(jsonText: string): FeelValue {
   return value === undefined ? null : value;
 }
 
-/** Like {@link fromJson}, for the value of a variable. An envelope in it is no context. */
+/**
+ * Like {@link fromJson}, for the value of a variable. An object that an SDK's payload codec has written, such as an encrypted value,
+ * becomes an opaque `Envelope` and not a context.
+ */
 export function fromVariable(jsonText: string): FeelValue {
   return parseJson(jsonText, jsonText.includes(ENVELOPE_MEMBER)) ?? null;
 }
@@ -136,7 +139,7 @@ class Reader {
     return this.#isPlain || !ESCAPE_OR_CONTROL.test(plain) ? plain : this.#escapedString(start);
   }
 
-  /** A regular expression for the whole string would use up its memory at some length. */
+  /** Scans by hand, because a regular expression for the whole string would run out of memory on a very long one. */
   #escapedString(start: number): string | undefined {
     let end = start + 1;
     for (let code = this.#text.charCodeAt(end); code !== 34 && end < this.#text.length; code = this.#text.charCodeAt(end)) {
@@ -221,7 +224,7 @@ class Reader {
       if (this.#take('}')) break;
       if (!this.#take(',')) return undefined;
     }
-    // The copy has no spare room, and may live as long as its variable.
+    // The array is copied to drop its spare capacity, because it may live as long as its variable.
     if (names === undefined && values.length === expected.length) return new ListedContext(expected, values.slice());
     return this.#contextWith(names ?? expected.slice(0, values.length), values, depth);
   }

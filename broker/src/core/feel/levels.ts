@@ -1,4 +1,7 @@
-/** Computes how deep the stack can become while an expression is evaluated. */
+/**
+ * Estimates how deep the call stack can become while a FEEL expression is evaluated, in abstract *levels*. An evaluation has a fixed budget
+ * of levels, so that a deep one fails alike on all replicas, and not wherever the real stack happens to end.
+ */
 import { childrenOf } from './names.ts';
 import type { Node } from './node.ts';
 

@@ -1,4 +1,4 @@
-/** Splits the text of an expression into tokens. */
+/** Splits the text of a FEEL expression into tokens. */
 import type { Problem } from '../protocol/problem.ts';
 
 /** The kinds of tokens. `end` is always the last one. */

@@ -1,7 +1,4 @@
-/**
- * Limits of the expression language. Each value that an expression can make large has its limit
- * here.
- */
+/** Limits of FEEL, the expression language. Each value that an expression can make large has its limit here. */
 
 /** Longest expression text that is compiled, in UTF-16 units. */
 export const EXPRESSION_LENGTH_MAX = 65_536;
@@ -21,10 +18,9 @@ export const EXPRESSION_HEIGHT_MAX = 1_000;
 export const EVALUATION_STEPS_MAX = 1_000_000;
 
 /**
- * Most levels that evaluations inside each other may take together. An operator takes one level, a call or a loop
- * some more (levels.ts), and a function the levels of its body. A level needs at most 250 bytes of the stack, so all of
- * them need half of the smallest stack of Node. The end of the stack itself must never decide: it is not at the
- * same place on all replicas.
+ * The limit on stack depth for nested evaluations, in abstract levels. An operator takes one level, a call or a loop a few more
+ * (levels.ts), and a function the levels of its body. A level needs at most 250 bytes of stack, so the limit is half of Node's smallest
+ * stack. A real stack overflow must never decide the result, because it comes at different depths on different replicas.
  */
 export const LEVELS_MAX = 2_000;
 

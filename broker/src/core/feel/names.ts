@@ -1,9 +1,9 @@
-/** Finds the variables that an expression can read. */
+/** Walks the syntax tree of a FEEL expression to find the variables that it can read and the names that it declares. */
 import type { Iterator, Node, Test } from './node.ts';
 
 /**
- * The free names of an expression. Inside of a filter, `item` and entries of contexts count if they
- * can also be variables.
+ * The free names of an expression. Inside a filter, every name but `item` counts, because it may be a variable as well as an entry of the
+ * item.
  */
 export function namesOf(node: Node): ReadonlySet<string> {
   const found = new Set<string>();

@@ -1,4 +1,4 @@
-/** The syntax tree of an expression. */
+/** The syntax tree of a FEEL expression. */
 import type { FeelType } from './type.ts';
 import type { FeelValue } from './value.ts';
 

@@ -1,6 +1,4 @@
-/**
- * Parses operands: literals, names, calls, brackets, and the paths, filters and calls after them.
- */
+/** Parses the operands of FEEL: literals, names, calls, brackets, and the paths, filters and calls after them. */
 import type { Cursor } from './cursor.ts';
 import { unescapeString } from './lexer.ts';
 import { SCALE_MAX } from './limits.ts';
@@ -261,10 +259,7 @@ function parseBracket(cursor: Cursor): Node {
   return { type: 'list', items };
 }
 
-/**
- * As in Zeebe 8.6, a comparison in a list is a range, with or without parentheses. A test for
- * equality is none.
- */
+/** As in Zeebe 8.6, a comparison in a list is a range, with or without parentheses. A test with `=` or `!=` is not. */
 function parseItem(cursor: Cursor): Node {
   const operator = cursor.comparison();
   return operator === undefined || operator === '=' || operator === '!=' ? cursor.expression() : parseOpenRange(cursor, operator);

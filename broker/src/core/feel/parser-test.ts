@@ -1,4 +1,4 @@
-/** Parses tests of an input value: after `in`, and in the input entries of decision tables. */
+/** Parses FEEL's unary tests of an input value: after `in`, and in the input entries of decision tables. */
 import type { Cursor } from './cursor.ts';
 import type { Node, Test } from './node.ts';
 
@@ -14,7 +14,10 @@ export function parseInTests(cursor: Cursor): readonly Test[] {
   return tests.map(computed);
 }
 
-/** In parentheses or beside other tests, a literal is a value: `true` is then always fulfilled. */
+/**
+ * Marks a test as computed. In parentheses or beside other tests, a literal counts as the test's result and is not compared with the input,
+ * so `true` then matches every input.
+ */
 function computed(test: Test): Test {
   return test.type === 'value' ? { ...test, isLiteral: false } : test;
 }

@@ -1,7 +1,4 @@
-/**
- * Parses types, for `instance of` and for the parameters of functions. Zeebe 8.6 does not accept
- * types in angle brackets.
- */
+/** Parses FEEL's types, for `instance of` and for the parameters of functions. Zeebe 8.6 does not accept types in angle brackets. */
 import type { Cursor } from './cursor.ts';
 import { parseName } from './parser-operand.ts';
 import type { FeelType } from './type.ts';

@@ -1,6 +1,6 @@
 /**
- * Parses expressions by precedence, from `or` down to the sign, and those that begin with a
- * keyword. parser-operand.ts parses the operands.
+ * Parses FEEL expressions by precedence, from `or` down to the sign, and those that begin with a keyword. parser-operand.ts parses the
+ * operands.
  */
 import type { Cursor } from './cursor.ts';
 import type { Iterator, Node, Parameter } from './node.ts';

@@ -1,4 +1,4 @@
-/** Finds the members of variables that an expression reads, such as `order.customer.tier`. */
+/** Finds the members of variables that a FEEL expression reads, such as `order.customer.tier`. */
 import { childrenOf, namesOf } from './names.ts';
 import type { Node } from './node.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The state of one evaluation: its clock, warnings and budget of steps. Its errors and its scopes
- * are here, too.
+ * The state of one evaluation of a FEEL expression: its clock, its warnings and its budget. The budget counts *steps*, which bound the
+ * time, and *levels*, which bound the stack depth. The errors and the scopes of an evaluation are here, too.
  */
 import { EVALUATION_STEPS_MAX, LEVELS_MAX, LIST_ITEMS_MAX, STRING_LENGTH_MAX, WARNINGS_MAX } from './limits.ts';
 import type { Node } from './node.ts';
@@ -49,7 +49,7 @@ export class EvaluationError extends Error {
   }
 }
 
-/** Steps that a part inside of others takes. So the time for values that contain one part many times has a limit, too. */
+/** The steps that each nested part costs. This bounds the time for a value that contains the same list or context many times. */
 const NESTED_STEPS = 1 / 2;
 
 /**

@@ -1,4 +1,4 @@
-/** Writes values as text: for the function `string` and for warnings. */
+/** Writes FEEL values as text: for the function `string` and for warnings. */
 
 import { formatDay } from './calendar.ts';
 import { formatDaysDuration, formatMonthsDuration } from './duration.ts';
@@ -95,7 +95,8 @@ function singleText(value: FeelValue): string {
     case 'function':
       return `function(${value.parameters.join(', ')})`;
     case 'unreadable':
-      // Each operator that has no result for its operands comes here for its warning.
+      // An operator that cannot use its operands formats them here for its warning. For an encrypted or otherwise encoded value, this call
+      // turns that warning into a failure.
       expectReadable(value);
       return value.json;
     default:

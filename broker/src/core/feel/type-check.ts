@@ -1,4 +1,4 @@
-/** Checks the types of values. DMN 1.5, 10.3.2.9. */
+/** Checks the types of FEEL values. DMN 1.5, 10.3.2.9. */
 import { expectReadable } from './envelope.ts';
 import { MEMBER_LEVELS } from './levels.ts';
 import type { Node } from './node.ts';

@@ -36,8 +36,8 @@ export interface FeelRange {
 }
 
 /**
- * A number of a JSON text that has thousands of digits, or an envelope of the codec. It can be passed on, but an evaluation that
- * reads it fails.
+ * A number of a JSON text that has thousands of digits, or a value that an SDK's payload codec has encoded, such as an encrypted one. It
+ * can be passed on, but an evaluation that reads it fails.
  */
 export interface Unreadable {
   readonly kind: 'unreadable';

@@ -8,10 +8,7 @@ export interface Zone {
 
 const OFFSET_FORM = /^([+-])(\d{2}):?(\d{2})?(?::?(\d{2}))?$/;
 
-/**
- * Seconds of `Z`, `+01:00`, `-0530`, `+01:00:30`; undefined if the text is no offset up to 18
- * hours.
- */
+/** Seconds of `Z`, `+01:00`, `-0530`, `+01:00:30`; undefined if the text is no offset up to 18 hours. */
 export function parseOffset(text: string): number | undefined {
   if (text === 'Z') return 0;
   const match = OFFSET_FORM.exec(text);

@@ -56,7 +56,8 @@ export function readStoredBpmn(xml: string): readonly ExecutableProcess[] {
     try {
       return [executableProcess({ compiler, graph: readGraph(process), elementsById: byId })];
     } catch (error) {
-      // A full stack says nothing about the file, and other replicas would have the process.
+      // A stack overflow depends on this machine and not on the file. Leaving the process out would make this replica differ from the
+      // others.
       if (error instanceof RangeError) throw error;
       // An expression no longer compiles. The caller reports that the process is missing.
       return [];
@@ -93,7 +94,7 @@ function foreignProblem(root: XmlElement): readonly ModelProblem[] {
   return [about(root, `This model is written for ${engine.name}, whose '${engine.prefix}:' extensions are nothing here: ${remedy}`)];
 }
 
-/** Removes repeated problems. Two events with the same message report the same problem of it. */
+/** Removes repeated problems. For example, two events that refer to one faulty message both report its problem. */
 function distinct(problems: readonly ModelProblem[]): readonly ModelProblem[] {
   const seen = new Set<string>();
   return problems.filter((one) => {

@@ -2,9 +2,12 @@
 import { about, type ModelProblem } from './problem.ts';
 import { attribute, type XmlElement, ZEEBE } from './xml/xml-element.ts';
 
-/** Job types of connectors, such as `io.camunda:slack:1` or `io.camunda.agenticai:aiagent:1`. Those of `io.camunda.zeebe` are the engine's. */
+/**
+ * Job types of connectors, such as `io.camunda:slack:1` or `io.camunda.agenticai:aiagent:1`. Types of `io.camunda.zeebe` are excluded,
+ * because they belong to the engine.
+ */
 const CONNECTOR_TYPE = /^io\.camunda(?!\.zeebe:)[\w.-]*:/;
-/** By `millrace worker --http` and by @millrace/agent. */
+/** The connector types that `millrace worker --http` and @millrace/agent serve. */
 const SERVED: ReadonlySet<string> = new Set([
   'io.camunda:http-json:1',
   'io.camunda.agenticai:aiagent-job-worker:1',

@@ -53,7 +53,10 @@ export interface ExecutableElement {
   /** `zeebe:input` and `zeebe:output` in file order. */
   readonly inputs: readonly Mapping[];
   readonly outputs: readonly Mapping[];
-  /** `millrace:propagateResult`: the result of an activity passes its local variables, and a boundary event passes on those of an error. */
+  /**
+   * `millrace:propagateResult`. On an activity: its result goes to the enclosing scopes even if a local variable has the same name. On a
+   * boundary event: the variables of the error that it catches are passed on.
+   */
   readonly propagatesResult?: boolean;
   /** `millrace:propagateErrors`: this event sub-process catches before the boundary events of its scope, and they can catch its errors. */
   readonly propagatesErrors?: boolean;
@@ -106,7 +109,7 @@ export interface ExecutableElement {
 export interface Mapping {
   readonly source: ModelText;
   readonly target: readonly string[];
-  /** `millrace:source` of an input: the variable that counts instead of `source` where there is one. */
+  /** `millrace:source` of an input: the exact name of a variable. If that variable exists, it is used instead of `source`. */
   readonly variable?: string | undefined;
 }
 
@@ -121,7 +124,7 @@ export interface MultiInstance {
   readonly outputCollection: string;
   readonly outputElement: Expression | undefined;
   readonly completionCondition: Expression | undefined;
-  /** With `millrace:isolatePasses`: the variables of which a pass has no copy of its own. */
+  /** With `millrace:isolatePasses`, each iteration (a *pass*) has its own copy of the variables, except for these names. */
   readonly shared?: ReadonlySet<string> | undefined;
   readonly writeThrough?: WriteThrough | undefined;
 }
@@ -130,7 +133,10 @@ export interface MultiInstance {
 export interface WriteThrough {
   /** The names that belong to the pass in any case: its item, its counter and its output. */
   readonly local: ReadonlySet<string>;
-  /** The names that expressions read, for each pass around the loop and for the process. They count even without a value. */
+  /**
+   * For each enclosing pass and for the process: the names that its expressions read. They belong to that scope even while they have no
+   * value.
+   */
   readonly readAround: readonly ReadonlySet<string>[];
 }
 

@@ -1,4 +1,4 @@
-/** What a process says about itself to those who start it: its documentation and its parameters. */
+/** Reads a process's documentation and parameters from its BPMN file, so that it can be offered to an AI agent as a tool. */
 import { toJson } from '../feel/json.ts';
 import { isProblem } from '../protocol/problem.ts';
 import { parametersOf } from './bpmn/activatable-elements.ts';
@@ -7,7 +7,7 @@ import { executableProcesses } from './rules/document-rules.ts';
 import { attribute, bpmnChild, bpmnChildren } from './xml/xml-element.ts';
 import { readXml } from './xml/xml-reader.ts';
 
-/** A use of `fromAi`, with those of its arguments that are constant. */
+/** A parameter, declared by a call of the FEEL function `fromAi`. It has those arguments of the call that are constant. */
 export interface ProcessParameter {
   /** The variable with its path, such as `toolCall.amount`. */
   readonly name: string;

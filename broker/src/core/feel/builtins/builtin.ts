@@ -1,4 +1,4 @@
-/** What a built-in function is, and helpers that declare one. */
+/** The type of FEEL's built-in functions, and helpers that declare one. */
 import type { Run } from '../run.ts';
 import type { FeelValue } from '../value.ts';
 

@@ -14,7 +14,7 @@ const fromText: BuiltinBody = ([text], run) => {
   return firstJsonValue(text) ?? failed(run, 'from json', 'Expected a JSON text, but it is none');
 };
 
-/** Other than in a stored variable, a number keeps all its digits and a time its seconds. */
+/** Unlike in a stored variable, a number keeps all its digits and a time its seconds. */
 function exactText(value: Single): string {
   expectReadable(value);
   if (isNumber(value)) return formatNumber(value);
@@ -28,7 +28,10 @@ function exactJson(value: FeelValue): string {
   return isRange(value) ? JSON.stringify(displayText(value)) : toJson(value, exactText);
 }
 
-/** Largest estimated length of a text that is written to see its length. The estimate for a digit is 12 times too high. */
+/**
+ * Above this estimated length, `to json` fails without building the text. The margin is there because the estimate for a one-digit number
+ * is 12 times too high.
+ */
 const ESTIMATED_LENGTH_MAX = 12 * STRING_LENGTH_MAX;
 
 /**

@@ -1,4 +1,4 @@
-/** All built-in functions, found by name and arguments. */
+/** All built-in functions of FEEL, found by name and arguments. */
 import { booleanBuiltins } from './boolean.ts';
 import type { Builtin } from './builtin.ts';
 import { contextBuiltins } from './context.ts';
@@ -34,8 +34,8 @@ for (const group of [
 }
 
 /**
- * The first feature level of each function that was added after level 1, by its name. Below it, a model that calls the function
- * is not deployed: a leader with an older build would get null.
+ * For each function that was added after level 1, the first feature level (the version that all brokers of the cluster support) that has
+ * it. Below that level, a model that calls the function is not deployed: a leader with an older build would get null.
  */
 export const FUNCTION_LEVELS: Readonly<Record<string, number>> = {};
 

@@ -19,7 +19,7 @@ const substring: BuiltinBody = ([text, position, count], run) => {
   return text.slice(from, end);
 };
 
-/** Declares a function of one text. A new text takes steps, too, because it takes memory. */
+/** Declares a function of one text. A new string is also charged to the evaluation's budget of steps, because it takes memory. */
 function ofText(name: string, parameter: string, compute: (text: string, run: Run) => FeelValue): Builtin {
   return builtin(name, parameter, ([text], run) => {
     if (typeof text !== 'string') return undefined;
@@ -97,7 +97,7 @@ const extract: BuiltinBody = (values, run) =>
     return found;
   });
 
-/** Removes blanks and control characters at both ends. A regular expression would read each gap once for every blank. */
+/** Removes blanks and control characters at both ends. A regular expression would take quadratic time on a long run of blanks. */
 function trimmed(text: string): string {
   let [start, end] = [0, text.length];
   while (start < end && text.charCodeAt(start) <= 0x20) start++;

@@ -30,8 +30,7 @@ function cycle(repetitions: FeelValue | undefined, interval: FeelValue | undefin
   if (duration?.kind !== 'days-duration' && duration?.kind !== 'months-duration') return undefined;
   const count = repetitions === null ? '' : asInteger(repetitions ?? '');
   if (count === undefined) return undefined;
-  // The text form has days, whose length depends on the zone. Only the JSON form has fractions of a
-  // second.
+  // FEEL's usual text of a duration has no fractions of a second, so a duration with a fraction is written in its JSON form.
   const isWhole = duration.kind === 'months-duration' || duration.nanos === 0;
   return `R${count}/${isWhole ? feelString(duration) : formatDaysDurationJson(duration)}`;
 }

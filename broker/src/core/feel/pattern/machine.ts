@@ -1,6 +1,6 @@
 /**
- * Runs the program of a regular expression with backtracking. Each instruction takes a step of the
- * evaluation's budget, so every search ends.
+ * Runs the program of a regular expression with backtracking. Each instruction takes a step from the budget of the FEEL evaluation, so
+ * every search ends.
  */
 import type { Run } from '../run.ts';
 import { lineEnd, wordCharacter } from './character-set.ts';

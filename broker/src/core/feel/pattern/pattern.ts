@@ -1,5 +1,5 @@
 /**
- * Compiles regular expressions in Java's syntax and searches texts. The budget of the evaluation
+ * Compiles regular expressions in Java's syntax for FEEL's string functions, and searches texts with them. The evaluation's budget of steps
  * limits the time.
  */
 import { PATTERN_LENGTH_MAX } from '../limits.ts';

@@ -1,4 +1,4 @@
-/** Turns a parsed pattern into instructions for the machine. */
+/** Turns a parsed regular expression into instructions for the backtracking matcher in `machine.ts`. */
 import type { Anchor, CharacterSet, PatternNode } from './node.ts';
 
 /** One instruction; targets are absolute positions in the program. */

@@ -47,7 +47,7 @@ function given(name: string, text: string): readonly (readonly [string, FeelValu
   return text === '' ? [] : [[name, text]];
 }
 
-/** One parameter for each tagged value in the input or output mappings of an element, in their order. */
+/** One parameter for each call of `fromAi` in the input or output mappings of an element, in their order. */
 export function parametersOf(element: XmlElement, kind: 'input' | 'output', compiler: TextCompiler): readonly FeelValue[] {
   const mappings = extensions(element, 'ioMapping').flatMap((container) => zeebeChildren(container, kind));
   return mappings.flatMap((mapping) => {
@@ -58,8 +58,8 @@ export function parametersOf(element: XmlElement, kind: 'input' | 'output', comp
 }
 
 /**
- * A parameter has the name of its variable, with the path. Descriptions that are not constant are
- * left out.
+ * Describes one call of `fromAi`. The parameter's name is the path of the value, such as `toolCall.amount`. Descriptions that are not
+ * constant are left out.
  */
 function parameterOf(call: FunctionCall): readonly FeelValue[] {
   const value = argumentOf(call, 'value', 0);

@@ -1,6 +1,7 @@
 /**
- * Reads Millrace's extension of BPMN, which the process builder writes where Zeebe's rules would give variables or joins
- * another meaning than its code has, and for what Zeebe lacks. docs/guide/process-builder.md describes it.
+ * Reads Millrace's own BPMN extension (`millrace:...`). The process builder, which turns code into a model, writes it where Zeebe's rules
+ * for variables or joins would change the meaning of that code, and for features that Zeebe lacks. docs/guide/process-builder.md describes
+ * it.
  */
 import type { Expression } from '../../feel/expression.ts';
 import { about, type ModelProblem } from '../problem.ts';
@@ -23,7 +24,10 @@ const PLACES = {
   backoff: (owner: XmlElement) => extension(owner, 'taskDefinition') !== undefined,
 };
 
-/** Attributes of Zeebe's elements. One of the extension with the same name has the exact name of a variable, or else FEEL. */
+/**
+ * The attributes of Zeebe's elements that can have a twin in Millrace's namespace, such as `millrace:source` beside `source`. The twin is
+ * the exact name of a variable, which need not be a valid FEEL name. If no variable has that name, it is read as FEEL.
+ */
 const NAMING: ReadonlyMap<string, readonly string[]> = new Map([
   ['input', ['source', 'target']],
   ['loopCharacteristics', ['inputCollection', 'outputElement']],
@@ -42,7 +46,10 @@ export function ownExtension(owner: XmlElement, name: keyof typeof PLACES): XmlE
   return PLACES[name](owner) ? ownElements(owner).find((one) => one.name === name) : undefined;
 }
 
-/** The variables that isolated passes share with the scope around their loop; undefined if they are not isolated. */
+/**
+ * With `isolatePasses`, each iteration of a multi-instance activity has its own copy of the variables. Returns the names that the
+ * iterations share with the enclosing scope instead; undefined if they are not isolated.
+ */
 export function sharedNamesOf(activity: XmlElement): ReadonlySet<string> | undefined {
   const isolation = ownExtension(activity, 'isolatePasses');
   return isolation && new Set(ownChildren(isolation).flatMap((one) => (one.name === 'shared' ? attribute(one, 'name') : [])));
@@ -53,7 +60,7 @@ export function variableNameOf(element: XmlElement, name: string): string | unde
   return NAMING.get(element.name)?.includes(name) ? element.attributes.get(`{${MILLRACE}}${name}`) : undefined;
 }
 
-/** An expression that gives the variable of this name where there is one. */
+/** Wraps an expression so that it gives the variable `name` if that exists, and is evaluated only otherwise. */
 export function preferring(name: string | undefined, expression: Expression): Expression {
   if (name === undefined) return expression;
   return {

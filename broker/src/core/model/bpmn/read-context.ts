@@ -49,13 +49,19 @@ export function optionalExpressionOf(element: XmlElement | undefined, name: stri
   return element === undefined || text === '' ? undefined : attributeExpression(element, name, context);
 }
 
-/** An attribute as an expression. Millrace's extension may name a variable for it. */
+/**
+ * An attribute as an expression. If the element also has a `millrace:` attribute of that name, the variable that this names takes
+ * precedence.
+ */
 export function attributeExpression(element: XmlElement, name: string, context: ReadContext): Expression {
   const variable = variableNameOf(element, name);
   return preferring(variable, nameAsExpression(variable, context) ?? expressionOf(attribute(element, name), context));
 }
 
-/** What a name of Millrace's extension means where no variable has it; undefined if it is no FEEL. */
+/**
+ * Compiles the variable name of a `millrace:` attribute as FEEL, the fallback if no variable has that exact name. Undefined if it is not
+ * FEEL.
+ */
 export function nameAsExpression(name: string | undefined, { compiler }: ReadContext): Expression | undefined {
   const compiled = name === undefined ? undefined : compiler.expression(`=${name}`);
   return compiled === undefined || isProblem(compiled) ? undefined : compiled;

@@ -1,4 +1,8 @@
-/** Reads `millrace:writeThrough`: which names belong to a pass of a loop, and which to the scopes around it. */
+/**
+ * Reads `millrace:writeThrough` of a multi-instance activity. With `millrace:isolatePasses`, each iteration (a *pass*) has its own copy of
+ * the variables. With `writeThrough`, a write to a variable of an enclosing scope also reaches that scope. This file finds out which names
+ * are local to a pass, and which ones the enclosing scopes read.
+ */
 import { isProblem } from '../../protocol/problem.ts';
 import type { WriteThrough } from '../executable.ts';
 import { isExpression } from '../model-text.ts';
@@ -9,7 +13,7 @@ import { type ReadContext, referredElement } from './read-context.ts';
 /** An expression that is a variable or a path into it. */
 const PATH = /^=\s*(?:`([^`]*)`|([\p{L}_][\p{L}\p{N}_]*))(?:\.\w+)*\s*$/u;
 
-/** All loops of a scope ask for the same names. */
+/** Caches {@link namesReadIn}, because all loops of a scope ask for the same names. */
 const namesByScope = new WeakMap<XmlElement, ReadonlySet<string>>();
 
 /** Undefined unless the passes of the activity are isolated and write through. `loop`: its `zeebe:loopCharacteristics`. */
@@ -27,7 +31,7 @@ function isIsolated(element: XmlElement): boolean {
   return ownExtension(element, 'isolatePasses') !== undefined;
 }
 
-/** The names that the expressions of a process or a pass read. Of an isolated loop in it, only the list counts. */
+/** The names that the expressions of a process or a pass read. Of an isolated loop inside it, only the input collection counts. */
 function namesReadIn(scope: XmlElement, context: ReadContext): ReadonlySet<string> {
   const known = namesByScope.get(scope);
   if (known !== undefined) return known;

@@ -1,5 +1,6 @@
 /**
- * Converts what all kinds of elements can have: variables, listeners, properties, texts and loops.
+ * Converts the parts that all kinds of elements can have from Camunda 7, Flowable or Activiti to Zeebe's extensions: variables, listeners,
+ * properties, texts and loops. A note tells the user what must be finished by hand.
  */
 import { BPMN } from '../xml/xml-element.ts';
 import { codeOf, jobTypeOf } from './convert-tasks.ts';
@@ -26,7 +27,7 @@ export function convertVariables(conversion: Conversion): void {
 /** The FEEL expression for a text, a list or a map. A script has to be converted by a person. */
 function valueOf(conversion: Conversion, holder: Draft, name: string): string {
   const [definition] = holder.children;
-  // Every value here is a text, also `100` and `true`.
+  // In the other engine, a plain value is always a string, even `100` or `true`.
   if (definition === undefined)
     return isUnified(holder.text) ? conversion.text(holder.text, `variable ${name}`) : `=${JSON.stringify(holder.text.trim())}`;
   if (definition.name === 'script') {

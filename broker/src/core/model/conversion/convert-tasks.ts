@@ -1,6 +1,6 @@
 /**
- * Converts activities. Code that runs inside of the other engine becomes the job of a worker, and
- * user tasks keep their assignee, dates and form.
+ * Converts activities from Camunda 7, Flowable or Activiti to Zeebe's extensions. Code that runs inside the other engine becomes the job of
+ * a worker, and user tasks keep their assignee, dates and form. A note tells the user what must be finished by hand.
  */
 import { BPMN } from '../xml/xml-element.ts';
 import type { Conversion, Draft } from './draft.ts';
@@ -65,10 +65,7 @@ function jobType(conversion: Conversion): string {
   return type;
 }
 
-/**
- * Reads `R3/PT10M`, or a list of waits. The number of retries goes into the model; the worker has
- * to wait.
- */
+/** Reads `R3/PT10M`, or a list of waits. The number of retries goes into the model; the waits are left to the worker's backoff. */
 function retriesOf(conversion: Conversion): string | undefined {
   const cycle = conversion.extensionsNamed('failedJobRetryTimeCycle')[0]?.text.trim();
   if (cycle === undefined) return undefined;

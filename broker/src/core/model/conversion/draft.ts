@@ -1,4 +1,7 @@
-/** The tree of a model during its conversion, and the notes about it. */
+/**
+ * The mutable XML tree of a model while it is converted from another engine (Camunda 7, Flowable or Activiti) to Zeebe's extensions, and
+ * the notes that tell the user what to check or finish by hand.
+ */
 import { isProblem } from '../../protocol/problem.ts';
 import { engineOf, foreignAttributes } from '../foreign-engines.ts';
 import { isExpression } from '../model-text.ts';

@@ -143,7 +143,7 @@ class Reader {
   }
 
   #unary(): string {
-    // There, null counts as false. In FEEL, not(null) is null.
+    // In the source language, null counts as false, so its negation is true. In FEEL, not(null) is null.
     if (this.#takes('!') || this.#takes('not')) return `(${this.#unary()} != true)`;
     if (this.#takes('-')) return `-${this.#unary()}`;
     if (this.#takes('empty')) {

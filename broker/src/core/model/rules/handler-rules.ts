@@ -1,4 +1,4 @@
-/** Rules against several handlers for the same event, at one activity or in one scope. */
+/** Deployment rules that refuse several handlers for the same event, at one activity or in one scope. */
 import type { BpmnNode } from '../bpmn/graph.ts';
 import { type ModelProblem, problem } from '../problem.ts';
 import { attribute, type XmlElement } from '../xml/xml-element.ts';

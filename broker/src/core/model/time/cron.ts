@@ -72,7 +72,7 @@ export function parseCron(text: string): Cron | Problem {
 }
 
 /**
- * The same, but the seconds can be left out. As in crontab(5), a day needs to match only one of the two day fields if neither
+ * Like {@link parseCron}, but the seconds can be left out. As in crontab(5), a day needs to match only one of the two day fields if neither
  * has a `*`.
  */
 export function parseCrontab(text: string): Cron | Problem {
@@ -91,7 +91,10 @@ const CYCLES = [
   ['days', 'week', 7, 'd'],
 ] as const;
 
-/** A sentence for each step that reads as an interval, but does not fit twice into its field. The expression must be valid. */
+/**
+ * Returns a warning for each step that looks like an interval but is none, such as a step of 45 in the minutes, which fires at :00 and :45.
+ * Those are the steps that do not fit twice into their field. The expression must be valid.
+ */
 export function misleadingSteps(text: string): string[] {
   return fieldsOf(text).flatMap((field, index, { length }) => {
     const [counted, cycle, size, unit] = CYCLES[index + CYCLES.length - length] ?? CYCLES[0];

@@ -1,4 +1,7 @@
-/** The times of a schedule. They follow from its settings alone, so every partition finds the same ones. All are milliseconds since 1970. */
+/**
+ * Computes the times at which a schedule fires, from its cron expression or its interval. They follow from its settings alone, so every
+ * partition finds the same ones. All times are milliseconds since 1970.
+ */
 import { DAY_MS } from '../../feel/calendar.ts';
 import { isZoneId } from '../../feel/zone.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
@@ -13,7 +16,7 @@ export interface RecurrenceSettings {
   readonly cron: string;
   readonly timeZone: string;
   readonly everyMs: number;
-  /** Both are included. Default (0): none. */
+  /** The first and the last moment at which it may fire, both included. Default (0): no limit. */
   readonly startAtMs?: number;
   readonly endAtMs?: number;
 }
@@ -69,7 +72,7 @@ export function lastTimes(next: Recurrence, fromMs: number, toMs: number, max: n
   return times;
 }
 
-/** A bisection, which goes back in growing steps first. There must be a time between the two. */
+/** Finds the last time from `fromMs` to `toMs`; there must be one. It steps back from `toMs` in growing steps, and then bisects. */
 function lastTime(next: Recurrence, fromMs: number, toMs: number): number {
   let [found, high] = [next(fromMs - 1), toMs];
   for (let stepMs = EVERY_MS_MIN; next(found) <= toMs; stepMs *= 4) {

@@ -4,12 +4,15 @@ import { isProblem, type Problem } from '../../protocol/problem.ts';
 
 /** Longest start of a file in which the declaration is searched, in bytes. */
 const DECLARATION_BYTES_MAX = 200;
-/** Release 0.6.0 skips two marks of UTF-8 and one of UTF-16. After a rollback, it must read what was deployed. */
+/**
+ * More byte order marks than release 0.6.0 can skip (two of UTF-8, or one of UTF-16). Such a file is refused, because that release must
+ * still read all deployed files after a rollback.
+ */
 const SURPLUS_MARKS = /^(?:(?:\xef\xbb\xbf){3}|(?:\xff\xfe){2}|(?:\xfe\xff){2})/;
 
 /**
- * The encodings that a file may declare, in lower case, with their labels for `TextDecoder`. It knows more, but every broker must read a
- * stored file alike, and a file that declares another one is read as UTF-8.
+ * The encodings that a file may declare, in lower case, with their labels for `TextDecoder`. `TextDecoder` knows more, but the list is
+ * fixed so that every broker reads a stored file alike. A stored file that declares another encoding is read as UTF-8.
  */
 const DECLARABLE: ReadonlyMap<string, string> = new Map([
   ...['', 'utf-8', 'utf8', 'us-ascii', 'ascii'].map((name) => [name, 'utf-8'] as const),
@@ -38,7 +41,7 @@ export function decodeStoredXml(bytes: Uint8Array): string {
   return decodeStoredText(bytes, DECLARABLE.get(declaredEncoding(bytes).toLowerCase()));
 }
 
-/** Empty behind a byte order mark. */
+/** The encoding in the XML declaration. Empty if there is none, or if the file begins with a byte order mark, which then decides. */
 function declaredEncoding(bytes: Uint8Array): string {
   return /^<\?xml\s[^>]*?\sencoding\s*=\s*["']([^"'>]*)["']/.exec(startOf(bytes))?.[1] ?? '';
 }
