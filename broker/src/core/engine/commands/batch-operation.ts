@@ -1,6 +1,6 @@
 /**
- * Processors of BATCH_OPERATION. They only record how far an action with many items is. The broker that
- * leads this partition does the work, see `shell/gateway/service/batch-operations`.
+ * Processors of BATCH_OPERATION. A batch operation applies one action to many process instances or incidents, and these processors only
+ * record its progress. The broker that leads this partition does the work, see `shell/gateway/service/batch-operations`.
  */
 import { rejection } from '../../protocol/record.ts';
 import { BATCH_ITEMS_MAX } from '../../protocol/values/batch-operation.ts';
@@ -12,7 +12,7 @@ export const batchOperationCommands: Processors<'BATCH_OPERATION'> = {
     return undefined;
   },
   ADD_ITEMS(p, { key, value }) {
-    // A place beyond the reserved keys would be one of the next operation.
+    // An item's `place` is its index. One beyond the keys reserved for this operation would collide with the items of the next operation.
     const max = BATCH_ITEMS_MAX * (1 + (p.state.batchOperations.table.get(key)?.value.reservedKeys ?? 0));
     if (value.items.some(({ place }) => place >= max))
       return rejection('INVALID_ARGUMENT', `Expected at most ${max} items in batch operation ${key}, but there are more, or it has ended`);

@@ -1,6 +1,9 @@
 /**
- * Moves the buffered messages and the reservations of a draining cluster to the owners of their routing keys. A message stays in the
- * buffer, for no process, until the owner has it. So one of the two clusters always refuses its id.
+ * Empties the message buffer of a cluster that is being drained out of its fleet. Buffered messages and the reservations of job ids go to
+ * the clusters that now own their correlation keys or ids.
+ *
+ * A message stays in this buffer, marked LEAVING so that no process gets it, until the new owner has acknowledged it. So at all times one
+ * of the two clusters refuses a duplicate of its message id.
  */
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -24,7 +27,7 @@ const DELIVERIES_MAX = 1_000;
 export function moveBuffer(p: Processing): Rejection | undefined {
   if (!isDraining(p)) return rejection('INVALID_STATE', 'Expected to move the messages of a draining cluster, but it is not draining');
   const { messageSubscriptions } = p.state;
-  // An element may still refuse an offer, and then another one gets the message.
+  // Messages that are offered to a subscription stay for now: its element may still reject the offer, and another one then gets it.
   const offered = new Set(messageSubscriptions.offers.keys().map((key) => messageSubscriptions.get(key)?.value.messageKey));
   let isBusy = false;
   for (const group of movableGroups(p)) {
@@ -41,20 +44,23 @@ function hasRoom(p: Processing): boolean {
   return p.state.fleetDeliveries.pending.total < DELIVERIES_MAX && p.hasRoom;
 }
 
-/** Returns whether the next one of its group may follow. */
+/** Moves one message or reservation. Returns whether the next message with the same name and correlation key may follow. */
 function move(p: Processing, key: number): boolean {
   const reservation = p.state.runIds.table.get(key)?.value;
   if (reservation !== undefined) moveReservation(p, key, reservation);
   const row = p.state.messages.get(key);
-  // Without a time to live, it is only for subscriptions of this partition.
+  // A message without a time to live is only for the subscriptions of this partition, unless it is an early one that waits for them.
   if (row === undefined || (row.value.timeToLive <= 0 && !isEarly(row.value))) return false;
   if (row.value.onlyProcessId !== LEAVING) send(p, key, row);
-  // It has come from another partition, which gets the acknowledgement.
+  // A leaving row without a pending delivery was transferred from another partition. That one gets the acknowledgement.
   else if (p.state.fleetDeliveries.pending.total === 0) expireMessage(p, key);
   return true;
 }
 
-/** Yields the keys of messages with one name and correlation key in their order. Those that wait for a start lock stay with it. */
+/**
+ * Yields groups of keys: the messages with one name and correlation key in their order, or a single reservation. Messages that wait to
+ * start a process until its running instance with their correlation key has ended (a start lock) stay here.
+ */
 function* movableGroups(p: Processing): Iterable<Iterable<number>> {
   const { buffered, messages, messageStarts } = p.state;
   const groups = new Set<string>();
@@ -80,14 +86,14 @@ function send(p: Processing, messageKey: number, { value, processIds }: MessageR
   const { era = 0, clusters = [] } = p.state.fleet.list ?? {};
   const timeToLive = timeToSend(value, deadline - p.nowMs);
   const message = { name, correlationKey, messageId, variables, tenantId, onlyProcessId, processIds, timeToLive };
-  // This cluster holds the id, so no former owner needs to be asked.
+  // All clusters count as asked: this one has the message id, so no former owner of the key can have it.
   dispatchMessage(p, { ...message, isMoved: true, messageKey, era, asked: clusters.map(({ id }) => id) });
 }
 
-/** Buffers a message that has moved here. Start events have had their turn when it was published. */
+/** Buffers a message that has moved here. It is not offered to start events, because that happened when it was published. */
 export function bufferMoved(p: Processing, message: Value<'MESSAGE'>): void {
   const { messages } = p.state;
-  // A message comes back if the drain ends while it is under way.
+  // If the drain ends while a message is under way, the message comes back, and replaces the LEAVING row that it left.
   if (messages.hasId(message))
     for (const key of [...messages.alike(message)].filter((one) => messages.get(one)?.value.messageId === message.messageId)) {
       if (messages.get(key)?.value.onlyProcessId !== LEAVING) return;

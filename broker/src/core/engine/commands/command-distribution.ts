@@ -1,6 +1,7 @@
 /**
- * Processors of COMMAND_DISTRIBUTION: another partition has acknowledged a distributed command, or
- * is late.
+ * Processors of COMMAND_DISTRIBUTION: another partition has acknowledged a distributed command, or is late.
+ *
+ * Partition 1 distributes deployments and similar commands to all others, and repeats each until it is acknowledged.
  */
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Processing, Processors } from '../processing/processing.ts';

@@ -1,4 +1,7 @@
-/** Processor of HELD_COMMAND RELEASE: after a resume, each step gives an instance the oldest entries of its queue. */
+/**
+ * Processor of HELD_COMMAND RELEASE. Whatever reaches a suspended process instance (commands, job outcomes, triggered events) is deferred
+ * into a queue. After the resume, each RELEASE carries out the oldest entries of that queue.
+ */
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
@@ -26,12 +29,12 @@ function release(p: Processing, command: RecordOf<'HELD_COMMAND'>): Rejection | 
     p.emitWhole('HELD_COMMAND', 'HELD', command.key, { ...named, heldBy });
     return undefined;
   }
-  // An older entry may have waited for another suspension. It goes first, and the named one stays due.
+  // The oldest entry goes first, even if it waited for another suspension. The entry that the command names stays due until its turn.
   releaseOldest(p, named.processInstanceKey);
   return undefined;
 }
 
-/** What one step has deferred is released in one step, so that tokens take turns as they would have. */
+/** Entries that one engine step has deferred are released in one step, so that parallel paths interleave as they would have. */
 function releaseOldest(p: Processing, processInstanceKey: number): void {
   const { suspensions, partition } = p.state;
   let sourcePosition: number | undefined;
@@ -48,7 +51,7 @@ function releaseOldest(p: Processing, processInstanceKey: number): void {
 }
 
 function carryOut(p: Processing, deferred: Deferred): void {
-  // The job of an outcome waits for a worker again if the outcome is not possible any more.
+  // The job is announced to workers for a deferred outcome too, because it waits again if that outcome can no longer be applied.
   const job = deferred.kind === 'JOB' || deferred.kind === 'OUTCOME' ? p.state.jobs.get(deferred.targetKey) : undefined;
   if (job !== undefined) announceJob(p, job.value);
   if (deferred.kind === 'JOB') return;

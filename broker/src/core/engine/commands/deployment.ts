@@ -1,6 +1,6 @@
 /**
- * Processors of DEPLOYMENT. The deployment partition reads all resources before it stores any. The
- * other partitions store the same result.
+ * Processors of DEPLOYMENT. The deployment partition (partition 1) parses and checks all resources before it stores any. It then
+ * distributes the result, which the other partitions store under the same keys.
  */
 import { levelProblem } from '../../protocol/levels.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';

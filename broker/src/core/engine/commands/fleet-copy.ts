@@ -1,6 +1,9 @@
 /**
- * Processor of FLEET_COPY: the deployment partition takes over the definitions of the home, with their keys. A step may
- * come late or twice. The digest of the last one shows whether the result is right; if not, the home compares again.
+ * Processor of FLEET_COPY: partition 1 of a cluster in a fleet copies the deployed definitions of the home, with their keys. The home is
+ * the one cluster that takes deployments.
+ *
+ * The home sends the copy in steps, each of which may come late or twice. The last step has a digest of all definitions, which shows
+ * whether the copy is complete; if not, the home compares again.
  */
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';

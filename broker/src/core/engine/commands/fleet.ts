@@ -1,4 +1,12 @@
-/** Processors of FLEET. All but DISTRIBUTE run on the deployment partition, and answer with the last FLEET CHANGED. */
+/**
+ * Processors of FLEET, which maintain the list of the clusters that form a fleet. All but DISTRIBUTE run on partition 1, and answer with
+ * the resulting FLEET CHANGED.
+ *
+ * The home is the one cluster of a fleet that takes deployments, fires timer start events and changes the list of clusters. The others
+ * adopt its list. The role passes on by HAND_OVER, or by FORCE if the home is lost, which begins a new epoch. The succession is what the
+ * next home takes over, mainly the open timers. A revision numbers the state of the home's definitions. A cluster gets a new timeline
+ * whenever it is restored or its standby is promoted.
+ */
 
 import { entryOf, type FleetEntry, type FleetList, isNewerList } from '../../protocol/fleet-list.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -22,7 +30,7 @@ import { renewLimits } from './job-limit.ts';
 
 type Command = RecordOf<'FLEET'>;
 type Fleet = Command['value'];
-/** `known` is what the partition knows, and `asked` the value of the command. */
+/** `known` is the fleet as this partition has stored it, and `asked` the value of the command. */
 type MemberProcessor = (p: Processing, known: Fleet, asked: Fleet) => Rejection | undefined;
 
 export const fleetCommands: Processors<'FLEET'> = {
@@ -68,7 +76,7 @@ function asHome(processor: MemberProcessor): Processor<'FLEET'> {
   return asMember((p, known, asked) => refuseDecision(p) ?? processor(p, known, asked));
 }
 
-/** For what was decided from the reports of clusters. They say nothing about another list. */
+/** For commands that the home has decided from the reports of the clusters. Those reports hold only for one version of the list. */
 function atSameList(processor: MemberProcessor): MemberProcessor {
   return (p, known, asked) =>
     asked.listVersion === known.list.version
@@ -85,7 +93,7 @@ function answer(p: Processing): undefined {
   answerWhenDistributed(p, p.compose('FLEET', 'CHANGED', -1, p.state.fleet.value ?? {}));
 }
 
-/** The first list wins. A member answers with its own list, so two callers who found a fleet at once get the same. */
+/** Makes this cluster a member. A member keeps its list and answers with it, so two callers who found a fleet at once get the same one. */
 function join(p: Processing, { value: { list, succession, identity, digest, keyFloor } }: Command): Rejection | undefined {
   const clusterId = clusterIdOf(p.config);
   const known = p.state.fleet.list;
@@ -131,21 +139,23 @@ function adopt(p: Processing, known: Fleet, { list, succession, knownRevision }:
   // The revisions of two epochs cannot be compared, and the cluster may have definitions that the forced home lacks.
   const isForced = list.epoch !== known.list.epoch || list.forcedBy !== known.list.forcedBy;
   const revisions = isForced && !becomesHome ? { revision: 0, knownRevision: 0 } : {};
-  // The last owner of the ids is active as soon as it joins again, so its state does not keep creates away.
+  // A rejoining cluster is active at once if no other one is. So `isBehind`, not its state, must keep new instances away from it.
   const hasRejoined = entryOf(list, clusterIdOf(p.config))?.joinedAt !== entryOf(known.list, clusterIdOf(p.config))?.joinedAt;
   const isBehind = known.isBehind || (hasRejoined && !becomesHome && knownRevision > (revisions.revision ?? known.revision));
   changeFleet(p, { list, succession, ...revisions, isBehind, ...(isForced && endedPairings(p, known, list)) });
   if (!becomesHome || (wasHome && !succession.hasTimers)) return;
   if (wasHome) giveUpHome(p);
-  // A restored cluster may read here that it was the home. It changes the list only after a force.
+  // A restored cluster may learn from the list that it was the home. It may change the list only after a FORCE.
   const taken = takeHome(p, succession);
   if (refuseDecision(p) === undefined) changeFleet(p, { list: { ...list, version: list.version + 1 }, succession: taken, isBehind: false });
 }
 
 /**
- * `asked.list` is the newest one that the caller has found, and `asked.revision` a key above those of all clusters. A promoted
- * standby names itself as `asked.cluster`, also to another cluster: a former site that stayed in the list would get the new
- * revision, and go on with the same keys as the standby.
+ * Makes this cluster the home without the consent of the former one. `asked.list` is the newest list that the caller has found, and
+ * `asked.revision` a key above those of all clusters.
+ *
+ * A promoted standby names itself in `asked.cluster`, even when another cluster becomes the home. If the site that it replaces stayed in
+ * the list, that site would get the new revision, and then give out the same keys as the standby.
  */
 function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined {
   const clusterId = clusterIdOf(p.config);
@@ -178,14 +188,17 @@ function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined
   return undefined;
 }
 
-/** A home that has lost nothing enters its own new place. One that has lost something needs a force. */
+/**
+ * Enters the addresses and the timeline of a promoted standby. The home may do so for itself only if it has lost nothing; else it needs
+ * FORCE.
+ */
 function relocate(p: Processing, { list, succession }: Fleet, { cluster, timeline: completeSince }: Fleet): Rejection | undefined {
   const entry = entryOf(list, cluster.id);
   if (entry === undefined) return unknownCluster(cluster.id);
   const isOwn = isHome(p) && cluster.id === list.homeId && cluster.timeline === timelineOf(p.state) && completeSince <= entry.timeline;
   const changed = (isOwn ? undefined : refuseDecision(p)) ?? relocated(entry, cluster, list, completeSince);
   if (isProblem<Rejection>(changed)) return changed;
-  // It has become the home during its promotion, and has opened the timers then.
+  // The cluster has become the home during its promotion, and has opened the timers then. So they are dropped from the succession.
   if (succession.hasTimers)
     changeFleet(p, { succession: { ...fleet.codec.initial.succession, firstKey: succession.firstKey }, isBehind: false });
   return decide(p, list, withEntry(list, changed));
@@ -237,7 +250,9 @@ function remove(p: Processing, { list }: Fleet, { cluster, releasedMoves }: Flee
   return refuseRemoval(entry, list) ?? decide(p, list, { ...list, clusters: list.clusters.filter((one) => one !== entry) });
 }
 
-/** One step closes the timers and ends the deployments here, so nothing happens twice. The next home has all definitions. */
+/**
+ * Passes the role of home to a cluster that has all definitions. One step closes the timers and ends deployments here, so none runs twice.
+ */
 function handOver(p: Processing, { list, succession, revision }: Fleet, asked: Fleet): Rejection | undefined {
   const entry = entryOf(list, asked.cluster.id);
   if (entry?.state !== 'active' || entry.isForeign || entry.id === list.homeId || asked.revision !== revision)

@@ -27,13 +27,10 @@ type Command = RecordOf<'JOB_BATCH'>;
 type Job = Value<'JOB'>;
 type Offered = ReturnType<typeof leasedJob>;
 
-/**
- * Bytes of a message that are kept free for everything but variables and headers: for the message, and for
- * each job.
- */
+/** Bytes of the response that are kept free for everything but variables and headers: once per response, and for each job. */
 const RESERVE_BYTES = 8 * 1024;
 const JOB_OVERHEAD_BYTES = 512;
-/** For one UTF-16 unit. */
+/** Most UTF-8 bytes for one UTF-16 unit. */
 const UTF8_BYTES_MAX = 3;
 
 export const jobBatchCommands: Processors<'JOB_BATCH'> = { ACTIVATE: activateJobs };
@@ -70,7 +67,7 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
 interface Collected {
   readonly jobs: Offered[];
   readonly jobKeys: number[];
-  /** More jobs wait: the message is full, their permits are on the way, or those before them were postponed. */
+  /** More jobs wait: the response is full, a limit's permits for them are on their way, or the jobs before them were postponed. */
   truncated: boolean;
   unfitCount: number;
   readonly buckets: readonly string[];
@@ -80,7 +77,7 @@ function collect(p: Processing, command: Command): Collected {
   const { type, maxJobsToActivate, fetchVariables } = command.value;
   if (p.state.timeline.isPaused) return { jobs: [], jobKeys: [], truncated: false, unfitCount: 0, buckets: [] };
   let room = p.config.messageBytesMax - RESERVE_BYTES;
-  // A message has no room for more, so the queues need not name more.
+  // No more jobs fit into one response, so no more are selected.
   const max = Math.min(maxJobsToActivate, Math.ceil(room / JOB_OVERHEAD_BYTES) + 1);
   const { keys, buckets, isPending } = selectJobs(p, type, tenantsOf(p, command), max);
   const collected: Collected = { jobs: [], jobKeys: [], truncated: isPending, unfitCount: 0, buckets };
@@ -105,7 +102,7 @@ function collect(p: Processing, command: Command): Collected {
       return collected;
     }
     room -= size;
-    // The reserve has room for the tags of the last job.
+    // Tags are counted after the size check, because RESERVE_BYTES has room for those of the last job.
     for (const tag of row.value.tags) room -= UTF8_BYTES_MAX * tag.length;
     collected.jobKeys.push(key);
     const offered = leasedJob(row.value, command.value, p.nowMs);
@@ -117,7 +114,7 @@ function collect(p: Processing, command: Command): Collected {
   return collected;
 }
 
-/** Returns true if the worker does not know the rules of the job's journal. */
+/** Skips a job, and returns true, if the worker does not know the format (`edition`) of the job's journal of durable steps. */
 function passOver(p: Processing, { value: batch }: Command, key: number, job: Job, collected: Collected): boolean {
   const { edition } = p.state.journals.of(key);
   if (edition <= batch.journalEdition) return false;
@@ -135,13 +132,16 @@ function headersOf(p: Processing, { value: batch }: Command, key: number, { valu
   return input === undefined && job.enqueuedAt < 0 ? withInputs(headers, p, job, isFenced) : headers;
 }
 
-/** Each tenant once, but for those whose jobs of the type are suspended. */
+/** The requested tenants, each once, except those in which the job type is suspended. */
 function tenantsOf(p: Processing, { value: { type, tenantIds } }: Command): readonly string[] {
   const named = tenantIds.length > 1 ? [...new Set(tenantIds)] : [tenantIds[0] ?? '<default>'];
   return named.filter((tenantId) => !p.state.suspensions.hasJobType(tenantId, type));
 }
 
-/** What a job has written to its element has higher keys than the job. Zeebe's workers get only what they have named. */
+/**
+ * Adds the job's checkpoint to the variables to fetch: the local variables that are newer than the job, and so have higher keys. This is
+ * not called for Zeebe's workers, which get only what they have named.
+ */
 function withCheckpoint(p: Processing, key: number, { value: job, input }: JobRow, fetchVariables: readonly string[]): readonly string[] {
   if (fetchVariables.length === 0 || input !== undefined) return fetchVariables;
   const saved = [...p.state.variables.of(job.elementInstanceKey).values()].filter((variable) => variable.key > key);
@@ -165,8 +165,8 @@ function variablesOf(p: Processing, { value: job, input }: JobRow, fetchVariable
 }
 
 /**
- * Stops a job that fits into no message, so that the jobs behind it are delivered. Its retries stay as they are. A run that has done
- * steps gets an incident even if it should end as failed, because no worker could undo them.
+ * Stops a job that fits into no response, so that the jobs behind it are delivered. Its retries stay as they are. An enqueued job that has
+ * done durable steps gets an incident even if it should end as failed, because no worker could undo them.
  */
 function tooLarge(p: Processing, key: number, job: Job, bytes: number): void {
   const context = contextOf(p, job.elementInstanceKey);

@@ -1,4 +1,11 @@
-/** Processors of limits and their permits. See the README of `../jobs/limits`. */
+/**
+ * Processors of the concurrency and rate limits of job types. Partition 1 decides each change, gives it a new revision, and distributes it
+ * to the others. A permit is the right to activate one job under a limit: a slot of its concurrency and a start of its rate. Partition 1,
+ * the lender, lends permits to all partitions.
+ *
+ * A reserve is a number of slots that each partition may use without borrowing. A bucket is the set of jobs that a limit counts together:
+ * those with the same value of the limit's key expression. The README of `../jobs/limits` has the protocol.
+ */
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { DIVIDED_LIMITS_LEVEL, jobLimit, LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
@@ -67,7 +74,7 @@ export const jobLimitUseCommands: Processors<'JOB_LIMIT_USE'> = {
   },
 };
 
-/** Sends all limits to the partitions behind `partitionId`, which are being added. They get them before any process. */
+/** Sends all limits to the partitions above `partitionId`, which are being added. They get them before any process. */
 export function copyLimits(p: Processing, partitionId: number): void {
   for (const limit of p.state.jobLimits.all())
     distributeAfter(p, partitionId, 'JOB_LIMIT', 'DISTRIBUTE_SET', p.nextKey(), { ...limit, awaited: [], reserve: 0 });
@@ -78,7 +85,7 @@ export function renewLimits(p: Processing, isOutdated: (limit: Limit) => boolean
   for (const limit of p.state.jobLimits.all()) if (isOutdated(limit)) setEverywhere(p, termsOf(limit));
 }
 
-/** A cluster that joins a fleet, or returns to it, takes over the limits of the home. */
+/** A cluster that joins a fleet, or returns to it, takes over the limits of the home, the cluster that takes deployments. */
 export function adoptLimits(p: Processing, ofHome: readonly LimitTerms[]): void {
   const wanted = new Set(ofHome.map(({ type }) => type));
   for (const limit of p.state.jobLimits.all()) if (!wanted.has(limit.type)) removeEverywhere(p, limit);
@@ -109,7 +116,7 @@ function removeLimit(p: Processing, { value: { type } }: Command): Rejection | u
 }
 
 function answerChange(p: Processing, event: Command): void {
-  // The new revision brings the change to a cluster of the fleet that cannot be reached now.
+  // A new revision of the fleet's definitions makes the home send the change later to a cluster that cannot be reached now.
   if (isHome(p)) definitionsChanged(p);
   answerWhenDistributed(p, event);
 }
@@ -120,7 +127,7 @@ function isSame(limit: Limit | undefined, { concurrency, rateCount, ratePeriodMs
   return isSameRate && terms.concurrency === concurrency && terms.by === by && terms.isDivided === isDivided;
 }
 
-/** With another expression the keys are others, and have no past. */
+/** Whether the used starts of the rate still count after a change. Another expression gives other buckets, which have used none. */
 function hasSameRate(before: Limit, limit: Limit): boolean {
   return limit.rateCount > 0 && before.keyRevision === limit.keyRevision && intervalUsOf(before) === intervalUsOf(limit);
 }
@@ -145,7 +152,7 @@ function removeEverywhere(p: Processing, limit: Limit): Command {
   return removed;
 }
 
-/** Jobs that run count from now on. Those that wait get their buckets when a worker asks, because they may be paged out. */
+/** Applies a new limit here. Running jobs count at once. Waiting jobs get their buckets when a worker asks, as they may be on disk only. */
 function change(p: Processing, key: number, limit: Limit): Command {
   const { jobs, jobLimits } = p.state;
   const before = jobLimits.get(limit.type);

@@ -1,4 +1,7 @@
-/** Processor of JOB_PROGRESS: lets the report of the present attempt pass to the history. A suspension does not defer it. */
+/**
+ * Processor of JOB_PROGRESS: records the progress and the log lines that a worker reports, for the history database. It accepts only the
+ * job's present attempt, and skips lines that it has had before. A report passes even while the instance is suspended.
+ */
 import { wireKey } from '../../protocol/key.ts';
 import { rejection } from '../../protocol/record.ts';
 import { lastAttempt } from '../jobs/attempt-numbers.ts';

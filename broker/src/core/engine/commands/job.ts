@@ -1,4 +1,10 @@
-/** Processors of JOB: the commands of workers and operators, and those that time causes. */
+/**
+ * Processors of JOB: the commands of workers and operators, and those that time causes.
+ *
+ * A run is the process instance of an enqueued job. If its handler has durable steps, they are in the job's journal, and a run that fails
+ * or is canceled may first have to undo (compensate) them. `lostLeasesMax >= 0` identifies a worker with fenced attempts, whose commands
+ * carry the token of their lease; Zeebe's workers have -1.
+ */
 
 import { wireKey } from '../../protocol/key.ts';
 import { GIVEN_BACK, saysGivenBack } from '../../protocol/legacy-texts.ts';
@@ -79,7 +85,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
   if (dropsOutcome(p, command, row) || deferOutcome(context, command, row.value)) return undefined;
   withdrawEntries(p, command.key);
   const unread = unreadInput(p, command.key, row.value);
-  // A completed run goes on under its id only from one of its steps.
+  // Only a job with a journal can be retried under the same idempotency key after its completion, so only its event carries that key.
   const completed = job.codec.copy(p.state.journals.of(command.key).size > 0 ? endedJob(p, command.key, row.value) : row.value);
   completed.variables = variables;
   completed.result = result;
@@ -102,7 +108,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
   return undefined;
 }
 
-/** Answers a result or an error, and returns true, if its run must be undone. */
+/** Discards a job's result or error, and returns true, if the steps of its run are to be undone instead. */
 function dropsOutcome(p: Processing, command: Command, row: JobRow): boolean {
   if (p.state.journals.of(command.key).undoing === undefined) return false;
   if (isInterrupted(p, command.key, row.value)) yieldForUndo(p, command, row);
@@ -142,13 +148,13 @@ function failJob(p: Processing, given: Command): Rejection | undefined {
   if (isInterrupted(p, given.key, open.value)) return yieldForUndo(p, given, open);
   const [row, command] = withDefinedOptions(open, given);
   const isReturn = isGivenBack(command.value, row);
-  // As a failure, it would use up a start of the rate.
+  // A job that is merely given back is yielded. Counted as a failure, it would use up a start of its type's rate limit.
   if (isReturn && row.value.lostLeasesMax >= 0 && command.value.retryBackoff <= 0) return yieldJob(p, command);
   const giveBacks = isReturn ? countGiveBack(p, command.key, row) : 0;
   const { retries: asked, errorMessage, variables, stackTrace } = command.value;
-  // Any other number is the handler's own choice, and 0 may be.
+  // The usual decrement counts from the retries that progress has renewed. Any other number, including 0, is the handler's own choice.
   const left = asked > 0 && asked === row.value.retries - 1 ? renewedRetries(row.value) - 1 : asked;
-  // Zeebe stores a negative number as it is. Only workers with fenced attempts use it as a sign.
+  // Zeebe stores negative retries as they are. Only workers with fenced attempts use them as a signal, see `applyFailure`.
   const retries = row.value.lostLeasesMax >= 0 ? Math.max(0, left) : left;
   const message = errorMessage.length > ERROR_MESSAGE_MAX ? `${errorMessage.slice(0, ERROR_MESSAGE_MAX)}...` : errorMessage;
   const usesRetry = asked < Math.max(1, row.value.retries);
@@ -176,15 +182,15 @@ function failJob(p: Processing, given: Command): Rejection | undefined {
   return undefined;
 }
 
-/** Gives the element the variables of a failure, and stops it after the last one. Returns false if it has ended before. */
+/** Sets the variables of a failure on the element, and stops the job after its last attempt. Returns false if the element has ended. */
 function applyFailure(p: Processing, { key, value: asked }: Command, row: JobRow, failed: Command['value'], errorMessage: string): boolean {
   const { retries, variables, jobKind, elementInstanceKey } = failed;
-  // A plain run would not stay so if its element were asked for.
+  // A run in compact form, a single job row with its `input`, would be expanded to ordinary rows by asking for its element.
   if (row.input !== undefined && variables === '{}' && retries > 0) return true;
   const context = contextOf(p, elementInstanceKey);
   if (context === undefined) return false;
   setLocal(p, context.instance, context.key, variables);
-  // Below 0, the worker blames its code and not the run, so the run must outlast a deployment.
+  // With negative retries the worker blames its own code. The run then gets an incident and does not end, so that a fix can continue it.
   const stop = asked.retries < 0 ? raiseIncident : exhaustJob;
   if (retries <= 0) stop(context, failure(NO_RETRIES[jobKind], errorMessage === '' ? 'No more retries left.' : errorMessage), key);
   return true;
@@ -208,7 +214,7 @@ function timeOutJob(p: Processing, command: Command): Rejection | undefined {
   return undefined;
 }
 
-/** With a deadline, the command means only the activation that has it: another worker may have the job by now. */
+/** Returns a job to its queue. A command with a deadline means only the lease that has it, as another worker may have the job by now. */
 function yieldJob(p: Processing, command: Command): Rejection | undefined {
   if (noteReturn(p, command)) return undefined;
   const row = openJob(p, command, 'yield', ['ACTIVATED']);
@@ -220,12 +226,12 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
       `Expected to yield job ${command.key} with the deadline ${deadline}, but it has ${row.value.deadline}`,
     );
   if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
-  // Unlike a plain yield, this ends the attempt wherever it stands, so the failure that its worker is about to report is refused.
+  // A yield with a backoff ends the attempt, unlike a plain one. So the failure that the worker is about to report is refused.
   if (command.intent === 'YIELD' && command.value.retryBackoff > 0)
     return failJob(p, { ...command, value: { ...command.value, retries: row.value.retries, errorMessage: GIVEN_BACK, wasCutOff: true } });
   if (command.value.lostLeases > 0 && row.value.lostLeasesMax > 0) p.answer(loseLease(p, 'YIELDED', command.key, row.value));
   else {
-    // Only a broker names the deadline. Then no worker has seen the job.
+    // Only a broker sends a deadline, for a job that has reached no worker. That does not count as a give-back.
     const giveBacks = deadline < 0 ? countGiveBack(p, command.key, row) : 0;
     const ended = command.value.lostLeases > 0 || command.value.wasCutOff ? asCutOff(row.value) : row.value;
     const yielded = { ...ended, deadline: -1, handBacks: 0 };
@@ -253,7 +259,7 @@ function saveCheckpoint(p: Processing, command: Command): Rejection | undefined 
   return undefined;
 }
 
-/** The next activation brings its own limit, so only this lease is exempt. */
+/** The worker leaves the outcome to another program, so the expiry of this lease must not count as a crash. The next lease counts again. */
 function handOverJob(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'hand over', OPEN);
   if (isProblem(row)) return row;
@@ -441,7 +447,7 @@ function openJob(p: Processing, command: Command, verb: string, states: readonly
   const row = p.state.jobs.get(key);
   const refused = (type: Rejection['type'], reason: string): Rejection =>
     rejection(type, `Expected to ${verb} job with key '${wireKey(p.config.partition, key)}', but ${reason}`);
-  // For all but the engine, a job whose outcome is deferred has ended, and one that is set aside still waits.
+  // To callers, a job whose outcome a suspension has deferred (REPORTED) has ended, and a SUSPENDED or PARKED one still waits.
   if (row === undefined || row.state === 'REPORTED') return refused('NOT_FOUND', 'no such job was found');
   if (isOfEndedAttempt(command, row.value)) return refused('NOT_FOUND', 'the attempt of this lease token has ended: drop it');
   const isWaiting = row.state === 'SUSPENDED' || row.state === 'PARKED' || isPostponed(row);

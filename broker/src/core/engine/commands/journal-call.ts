@@ -1,4 +1,7 @@
-/** Opens the call of a job or a process in a journal. `journal/calls.ts` has its end. */
+/**
+ * Starts the job or process that a handler calls as a durable operation, and opens the entry in the caller's journal that waits for the
+ * result. `journal/calls.ts` settles that entry.
+ */
 
 import { TRACE_VARIABLE } from '../../protocol/job-definition.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -33,7 +36,7 @@ export function openCall(context: ElementContext, entry: Entry, call: NewEntry):
   return undefined;
 }
 
-/** What a call starts, or why it must not. */
+/** The definition that a call starts, or why the call is refused. */
 export function calledDefinition({ p, instance }: ElementContext, call: NewEntry): ProcessRow | Rejection {
   const called = definitionOf(p, instance.tenantId, call);
   if (isProblem(called)) return called;
@@ -44,7 +47,7 @@ export function calledDefinition({ p, instance }: ElementContext, call: NewEntry
       'INVALID_STATE',
       `Expected at most ${callDepthMax} calls inside each other, but '${call.name}' would be call ${depth}`,
     );
-  // The instances of earlier entries may still wait in the queue.
+  // Queued commands count as elements, because the instances of earlier calls in this write may not be activated yet.
   const tooLarge = sizeProblem(p, instance.processInstanceKey, p.queue.length + 1);
   if (tooLarge !== undefined) return rejection('INVALID_STATE', tooLarge.problem);
   const problem = call.tags.length === 0 ? undefined : runTagProblem(withTagsOf(p, instance.processInstanceKey, call.tags));
@@ -56,7 +59,10 @@ function withTagsOf(p: Processing, callerKey: number, tags: readonly string[]): 
   return [...new Set([...(p.state.creations.get(callerKey)?.value.tags ?? []), ...tags])];
 }
 
-/** Opens the row that waits for an instance, starts that, and returns the key of the row. Without a job type, it is a plain process. */
+/**
+ * Opens the row that waits for an instance, starts the instance, and returns the row's key. Without a job type, the instance is of a
+ * deployed process. `kept`: the child's progress from before a manual retry of the caller.
+ */
 export function startCalled(
   p: Processing,
   entry: Entry,
@@ -71,7 +77,7 @@ export function startCalled(
     checkpoint = '',
     journal = [],
   } = kept?.target === bpmnProcessId && call.jobType !== '' ? kept : {};
-  // The event of the entry, which has the higher key, uses up both.
+  // The entry's event has the higher of the two keys, so a replay of the log treats both as used.
   const calledInstanceKey = p.nextKey();
   const { key } = p.emitWhole('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, value: '', calledInstanceKey });
   const child = {
@@ -93,7 +99,7 @@ export function startCalled(
   if (trace !== undefined && p.state.variables.get(calledInstanceKey, TRACE_VARIABLE) === undefined)
     inheritVariable(p, child, calledInstanceKey, TRACE_VARIABLE, trace.value);
   if (call.jobType === '') startProcess(p, child);
-  // The journal's edition decides the form of the child's input, and how its result is read.
+  // The child gets the format (`edition`) of its caller's journal, which decides the form of its input and how its result is read.
   else startJob(p, child, { ...call.jobOptions, edition: p.state.journals.of(entry.jobKey).edition }, { jobId });
   if (jobId !== '' || journal.length > 0)
     continueJournal(p, calledInstanceKey, { checkpoint, journal: journal.map((row) => keptEntry.complete(row)) });

@@ -1,4 +1,8 @@
-/** Takes the inputs of a fan-out, starts its children, and reads their outcomes. */
+/**
+ * Runs fan-outs. A fan-out is one entry in the journal of a job's handler that calls a child job for each of many inputs, with a limited
+ * concurrency. The worker sends the inputs in parts, the engine starts the children as others end, and the worker finally reads their
+ * outcomes in pages.
+ */
 
 import { joinValues, valueAt } from '../../protocol/entry-values.ts';
 import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
@@ -18,23 +22,27 @@ import type { FanOutRows } from '../state/fan-outs.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
 import { calledDefinition, startCalled } from './journal-call.ts';
 
-/** Of all fan-outs of one job. Its end deletes the rows of the children, and cancels those that run, in one step. */
+/**
+ * Limits for all fan-outs of one job together, because the job's end deletes all children and cancels the running ones in one engine step.
+ */
 const CHILDREN_MAX = 200_000;
 const RUNNING_MAX = 10_000;
-/** The undo of each child adds an entry to the journal, which a worker gets in one message. */
+/** To undo (compensate) a child adds an entry to the journal, and a worker must get the whole journal in one message. */
 const CHILDREN_WITH_UNDO_MAX = 10_000;
 const INPUT_BYTES_MAX = 64 * 1024 * 1024;
 /** A row of inputs is closed when it has so many, or so many characters. */
 const ROW = { inputs: 100, length: 16 * 1024 };
 const PAGE_BYTES = 1024 * 1024;
 
-/** Whether the journal has the fan-out of a part, but not all its inputs. */
+/** Whether the fan-out that a part belongs to is open, and still lacks inputs. */
 export function awaitsPart({ state: { journals } }: Processing, jobKey: number, part: NewEntry): boolean {
   const entry = part.form === 'FAN_OUT' ? journals.openEntry(journals.of(jobKey).keyOf(part)) : undefined;
   return entry !== undefined && journals.of(jobKey).fanOuts.lacksInputs(entry);
 }
 
-/** `draft` is the entry of the fan-out if this part is its first. */
+/**
+ * Stores a part of the inputs, and starts the children after the last part. `draft` becomes the fan-out's entry if this is its first part.
+ */
 export function addPart(context: ElementContext, draft: Entry, part: NewEntry): Rejection | undefined {
   const { p } = context;
   const called = calledDefinition(context, part);
@@ -60,7 +68,10 @@ export function addPart(context: ElementContext, draft: Entry, part: NewEntry): 
   return undefined;
 }
 
-/** Another attempt may have other inputs, so its first part drops the earlier ones. The correlation key has the token. */
+/**
+ * The entry that a part belongs to. A new attempt of the job may have other inputs, so its first part drops an earlier incomplete fan-out.
+ * The `correlationKey` field holds the lease token that tells attempts apart.
+ */
 function entryFor(p: Processing, draft: Entry, part: NewEntry): Entry {
   const { journals, jobs } = p.state;
   const correlationKey = jobs.get(draft.jobKey)?.value.leaseToken ?? '';
@@ -78,12 +89,14 @@ function entryFor(p: Processing, draft: Entry, part: NewEntry): Entry {
   return p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...draft, correlationKey, fanOutNumber, fanOut }).value;
 }
 
-/** Without an end, the history forgets it. */
+/** Withdraws a row without an end time, which makes the history forget it. */
 function drop(p: Processing, key: number, entry: Entry): void {
   p.emit('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...entry, value: '' });
 }
 
-/** A worker parks only after the last part. So no more will come, and these would never wake the job. */
+/**
+ * Drops the fan-outs that lack inputs. A worker lets go of a job only after the last part, so these would never finish and wake the job.
+ */
 export function dropPartial(p: Processing, jobKey: number): void {
   const journal = p.state.journals.of(jobKey);
   if (journal.fanOuts.sums.concurrency === 0) return;
@@ -118,7 +131,7 @@ function hasRoom({ fanOut }: Entry, { children, running }: FanOutRows): boolean 
 
 function startChild(p: Processing, entry: Entry, rows: FanOutRows): void {
   const tooLarge = sizeProblem(p, entry.processInstanceKey, 1);
-  // The end of another child may make room.
+  // The instance is too large for another child now. The end of a running child may make room, and then this is tried again.
   if (tooLarge !== undefined && rows.running.size > 0) return;
   const child = journalEntry.codec.complete(childOf(p, entry, rows.children.size));
   const value = takeInput(p, rows);
@@ -144,7 +157,7 @@ function takeInput(p: Processing, { inputs, children }: FanOutRows): string {
   return valueAt(row.value, children.size - first);
 }
 
-/** Processes JOURNAL READ. */
+/** Processes JOURNAL READ: answers with a page of the outcomes of a finished fan-out, from the index `known`. */
 export function readOutcomes(
   p: Processing,
   { key, value: { leaseToken, fanOutNumber, known } }: RecordOf<'JOURNAL'>,

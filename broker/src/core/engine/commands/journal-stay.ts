@@ -1,13 +1,16 @@
 /**
- * Holds the answer to a write whose handler stays in its worker. Only the leader knows of that, so no event depends on it.
- * A stay that ends without news gets an empty answer, upon which the gateway parks the job.
+ * Lets a handler stay in its worker during a short sleep, wait or call, which saves parking the job and replaying its journal later. The
+ * worker's JOURNAL WRITE becomes a long poll, a "stay", that is answered when an entry of the journal gets its result (settles).
+ *
+ * Only the leader knows of stays, so no event depends on them. A stay that ends without news gets an empty answer, upon which the gateway
+ * parks the job.
  */
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { suspensionOf } from '../bpmn/suspension/deferral.ts';
 import type { Processing } from '../processing/processing.ts';
 
-/** Of one partition. */
+/** Most stays of one partition. A further one ends the oldest. */
 const STAYS_MAX = 10_000;
 /** Events of a job after which it still has its lease. */
 const KEEPS_LEASE: ReadonlySet<string> = new Set(['TIMEOUT_UPDATED', 'UPDATED', 'CHECKPOINT_SAVED', 'RETRIES_UPDATED', 'PRIORITY_UPDATED']);
@@ -20,7 +23,7 @@ export function news(p: Processing, jobKey: number, known: number): Answer {
   return { settled: journal.settledAfter(known), nextDueInMs: Number.isFinite(nextDueDate) ? Math.max(0, nextDueDate - p.nowMs) : -1 };
 }
 
-/** A limit must get its slot back, and a suspension must stop the job at its next activation. */
+/** No handler stays under a limit, which needs its slot back, or under a suspension, which stops a job only at its next activation. */
 export function mayStay(p: Processing, { key, value: { stayMs } }: RecordOf<'JOURNAL'>, job: Value<'JOB'>): boolean {
   const { journals, jobLimits, suspensions, timeline } = p.state;
   const { type, tenantId, run } = job;
@@ -41,12 +44,12 @@ export function beginStay(p: Processing, { key: jobKey, requestId, value: { know
   p.sendLater(stayMs, 'JOURNAL', 'END_STAY', { jobKey, known });
 }
 
-/** Processes JOURNAL END_STAY. A later stay of the job knows more entries. */
+/** Processes JOURNAL END_STAY, the time-out of a stay. A later stay of the same job has a higher `known`, and is left alone. */
 export function endStay(p: Processing, { value: { jobKey, known } }: RecordOf<'JOURNAL'>): undefined {
   if (p.stays.get(jobKey)?.known === known) release(p, jobKey);
 }
 
-/** Must be called at the end of a step. */
+/** Answers the stays whose jobs have news or have lost their lease. Must be called at the end of an engine step. */
 export function answerStays(p: Processing): void {
   if (p.stays.size === 0) return;
   for (const record of p.records) {
@@ -63,7 +66,7 @@ function noteSettled(p: Processing, { jobKey, form, name }: Value<'JOURNAL_ENTRY
   if (stay === undefined) return;
   const journal = p.state.journals.of(jobKey);
   if (journal.settledCount > stay.known) release(p, jobKey, journal.undoing === undefined ? news(p, jobKey, stay.known) : {});
-  // A receive that another entry has overtaken gets its message when the job is to be parked.
+  // The message was not delivered because its receive may have lost a race. Ending the stay parks the job, which delivers it.
   else if (form === 'MESSAGE' && journal.receives().some(([, { messageNames }]) => messageNames.includes(name))) release(p, jobKey);
 }
 

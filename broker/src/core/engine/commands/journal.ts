@@ -1,4 +1,12 @@
-/** Processor of JOURNAL WRITE: adds the entries of a worker, tells it what has settled, and parks its job. */
+/**
+ * Processor of JOURNAL WRITE, with which a worker records the durable operations of a handler. A journal records the steps, sleeps, waits
+ * and calls of a job's handler as entries, so that a replay gets their results again. An entry is open until it has its result, and is then
+ * settled.
+ *
+ * A write adds entries, is answered with those that have settled beyond the `known` ones, and may park the job, which then waits without a
+ * worker. A worker whose code does not match the journal hands the job back instead. In an undo, the handler compensates the steps of a
+ * failed or canceled run.
+ */
 
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -35,14 +43,14 @@ type Command = RecordOf<'JOURNAL'>;
 const ENTRIES_MAX = 10_000;
 /** Each write looks at the open entries of its job, and the end of the job closes them in one step. */
 const OPEN_ENTRIES_MAX = 2_000;
-/** Their names must fit into a retry and a move, beside a full journal. */
+/** Most steps that are marked as started or failed without an entry. Their names must fit into a retry or a move beside a full journal. */
 const MARKS_MAX = 2_000;
-/** A journal that is full must still have room for its undo. */
+/** Room beyond the limits, because a full journal must still be able to record its undo. */
 const UNDO_ROOM = { entries: ENTRIES_MAX + 1, bytes: 768 * 1024 };
 const PARKED: Answer = { isParked: true };
 const REMEDY = 'Split the work into several jobs, or keep large data outside of the journal.';
 
-/** A token stays valid until the next activation, so a step that ends just after its lease need not run again. */
+/** A lease token stays valid until the next activation, so a step that ends just after the lease is recorded and need not run again. */
 const WRITABLE: ReadonlySet<JobState> = new Set(['ACTIVATED', 'PARKED', 'ACTIVATABLE', 'SUSPENDED']);
 
 export const journalCommands: Processors<'JOURNAL'> = { WRITE: write, READ: readOutcomes, END_STAY: endStay };
@@ -69,7 +77,7 @@ function handBack(p: Processing, { key, value: request }: Command): Answer {
   if (isInterrupted(p, key, value)) offerUndo(p, key);
   else {
     const job = { ...value, deadline: -1, wasCutOff: value.wasCutOff || request.wasCutOff };
-    // The end of the lease has the new count, so that the dispatch gives other workers their turn even if they are busier.
+    // This event already has the raised `handBacks`, so that the dispatcher prefers other workers even if they are busier.
     p.emit('JOB', 'YIELDED', key, { ...job, handBacks: job.handBacks + 1 });
     awaitFittingWorker(p, key, job, request.handBack);
   }
@@ -108,7 +116,7 @@ function goOn(context: ElementContext, command: Command): Answer | Rejection | '
   return request.park ? park(p, command) : news(p, jobKey, request.known);
 }
 
-/** Only steps are added: those that were running, and then the undos. */
+/** A write during an undo. Only steps are added: those that were running when it began, and then the compensations. */
 function undo(context: ElementContext, command: Command, undoing: Entry): Answer | Rejection {
   const { p } = context;
   const { key: jobKey, value: request } = command;
@@ -184,12 +192,12 @@ function contextOfAttempt(p: Processing, { key, value: { leaseToken, known } }: 
   if (job === undefined || context === undefined || job.state === 'REPORTED') return refused('no such job was found');
   if (leaseToken === '' || leaseToken !== job.value.leaseToken || !(WRITABLE.has(job.state) || isPostponed(job)))
     return refused('the attempt of this lease token has ended: drop it');
-  // A restore keeps the token of an attempt, and may lose its last entries.
+  // After a restore from a backup, the lease token may still be valid although the last entries are lost.
   if (known > p.state.journals.of(key).settledCount) return refused('the worker knows entries that it does not have: drop this attempt');
   return context;
 }
 
-/** A timer that is late must not lose a race against a step. */
+/** Fires the job's overdue timers before new entries are added, so that a late timer does not lose a race against a step. */
 function settleDue({ p, key }: ElementContext, jobKey: number): void {
   const { journals, timers, timeline } = p.state;
   if (journals.of(jobKey).nextDueDate > p.nowMs || timeline.isPaused) return;
@@ -243,7 +251,10 @@ function openReceive(context: ElementContext, draft: Entry, timeoutMs: number): 
   if (!deliverTo(p, key, value, false) && dueDate >= 0) openTimer(context, { targetElementId: instance.elementId, dueDate, entryKey: key });
 }
 
-/** The retries change only when the lease ends, because the worker counts from those that it got. Work before a failed step is no progress. */
+/**
+ * Notes that this attempt has made progress, which gives an enqueued job all its attempts again. `retries` changes only when the lease
+ * ends, because the worker counts down from the number that it got. Work before a step that has failed earlier is no progress.
+ */
 function noteProgress(p: Processing, jobKey: number): void {
   const { state, value } = p.state.jobs.known(jobKey);
   if (
@@ -287,7 +298,7 @@ function park(p: Processing, command: Command): Answer | Rejection | 'stays' {
   const { known } = command.value;
   if (state === 'ACTIVATED') deliverMessages(p, key, p.state.journals.of(key).settledCount === known);
   const answer = news(p, key, known);
-  // The call is a repeat, or the lease has ended. The handler must not go on beside the next activation.
+  // The write is a repeat, or the lease has ended. The worker is told to stop, so that its handler does not run beside the next one.
   if (state !== 'ACTIVATED') return { ...answer, settled: [], isParked: true };
   dropPartial(p, key);
   const { settledCount, openCount } = p.state.journals.of(key);
@@ -295,7 +306,7 @@ function park(p: Processing, command: Command): Answer | Rejection | 'stays' {
   if (openCount === 0)
     return rejection('INVALID_ARGUMENT', 'Expected an open sleep, wait or call for a job that is parked, but nothing would ever resume it');
   const retries = renewedRetries(value);
-  // The worker learns of renewed attempts only with the next activation.
+  // A handler may stay in its worker for a short wait, unless its attempts were renewed: a worker learns that only from an activation.
   if (retries === value.retries && mayStay(p, command, value)) return 'stays';
   if (retries > value.retries) p.emitWhole('JOB', 'RETRIES_UPDATED', key, { ...value, retries });
   p.emitWhole('JOB', 'PARKED', key, { ...value, ...stepBackoffOf(p, key), retries, deadline: -1, lostLeases: 0, wasCutOff: false });

@@ -1,4 +1,12 @@
-/** Processors of LINKED_CLUSTER and FLEET_DELIVERY. Each delivery may come twice or late. */
+/**
+ * Processors of LINKED_CLUSTER and FLEET_DELIVERY, the traffic between the clusters of a fleet. A delivery carries a signal, a message or
+ * the start of an instance, and is repeated until it is acknowledged, so it may come twice or late. ASK, INVITE and DECLINE first find out
+ * whether a receiver is there and willing.
+ *
+ * A routing key (a business id, correlation key or request id) is hashed to one cluster of the fleet, its owner. A message visits the key's
+ * former owners first, which may still have its id or a start lock for it. A start lock keeps messages from starting a second instance of a
+ * process while one runs with the same correlation key.
+ */
 
 import { counterOfKey } from '../../protocol/key.ts';
 import { reservationOfDelivery } from '../../protocol/legacy-reservations.ts';
@@ -102,20 +110,25 @@ function receive(p: Processing, { value }: RecordOf<'FLEET_DELIVERY'>): Rejectio
   return undefined;
 }
 
-/** Whether the sender knows something that this partition will learn. Then it gets no answer, and repeats the delivery. */
+/**
+ * Whether the sender has a newer list of clusters, definitions or routing than this partition. It then gets no answer, and repeats later.
+ */
 function isEarly(p: Processing, { kind, era, routedCount, revision, correlationKey }: Delivery): boolean {
   const fleet = p.state.fleet.value;
   if (era > (fleet?.list.era ?? 0) || revision > (fleet?.revision ?? 0) || routedCount > p.routing.partitionCount) return true;
   if (kind !== 'MESSAGE') return false;
-  // A new owner gets the subscriptions first.
+  // A cluster that has just become the owner takes messages only after it has the subscriptions for the key.
   if (fleet !== undefined && !takesHere(p, correlationKey) && ownerOf(fleet.list, correlationKey) === clusterIdOf(p.config)) return true;
   return partitionOf(p, correlationKey) === p.config.partitionId && !decides(p, correlationKey);
 }
 
-/** A message stays where its start lock is, ends where its id is known, and otherwise goes on until it has reached the owner. */
+/**
+ * Takes a message or a job's id reservation, or sends it on. It stays where its start lock is, is dropped where its id is known, and
+ * otherwise travels on to the owner. A message that `isFree` may stay in any cluster that has the subscriptions for its key.
+ */
 function arrive(p: Processing, delivery: Delivery): void {
   const { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, processIds, isMoved } = delivery;
-  // For a start, the former owners have been asked about the lock on the way. For a whole message, only about its id.
+  // A message for one process (`onlyProcessId`) has checked the former owners for start locks on its way; any other only for its id.
   const claim = onlyProcessId === '' || delivery.isFree ? 'THROWN' : 'AS_OWNER';
   const draft = { name, correlationKey, messageId, variables, tenantId, onlyProcessId, processIds, claim } as const;
   const message = valueTypes.MESSAGE.codec.complete({ ...draft, ...sentTimes(p, timeToLive) });

@@ -21,7 +21,8 @@ function correlate(p: Processing, command: RecordOf<'MESSAGE_CORRELATION'>): Rej
   const refused =
     redirectMessage(p, correlationKey) ??
     refuseMessage(p, command.value) ??
-    // Elements subscribe where a start lock is. Otherwise the gateway of a caller that is no proxy asks a place.
+    // In a fleet, only some clusters have the subscriptions for a key. One with a running instance that the key has started always does.
+    // Any other refuses, and the gateway asks a cluster that has them.
     (hasStartLock(p, command.value) ? undefined : refuseOtherPlace(p, correlationKey)) ??
     refuseForFullQueue(p, 'MESSAGE', tenantId, name, correlationKey);
   if (refused !== undefined) return refused;
@@ -44,6 +45,6 @@ function notCorrelated(p: Processing, value: RecordOf<'MESSAGE_CORRELATION'>['va
   const notFound = rejection('NOT_FOUND', notCorrelatedText(value.name, value.correlationKey));
   const { length } = startsHere(p, value) ? [] : processesStartedBy(p, value);
   if (length > 0 && isDraining(p)) return refuseCreate(p) ?? notFound;
-  // A former owner has the lock of one process.
+  // With several processes, another cluster has a running instance for this key of one of them, but may not have one of the others.
   return length > 1 ? verdict('undecided') : notFound;
 }

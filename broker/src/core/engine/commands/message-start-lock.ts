@@ -1,5 +1,9 @@
 /**
- * Processors of MESSAGE_START_LOCK: an instance has ended whose correlation key belongs to another partition.
+ * Processors of MESSAGE_START_LOCK. A start lock keeps messages from starting a second instance of a process while one runs with the same
+ * correlation key.
+ *
+ * After a change of the routing, the lock can be on another partition than its instance. When that instance ends, its partition sends
+ * RELEASE, and repeats it until it is acknowledged.
  */
 import { counterOfKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
@@ -8,7 +12,7 @@ import { type Processors, partitionIdOf } from '../processing/processing.ts';
 import { forward } from '../routing/routing.ts';
 
 export const messageStartLockCommands: Processors<'MESSAGE_START_LOCK'> = {
-  /** A repeated release starts nothing more: what could start then has started at once. */
+  /** A repeated release is harmless: whatever message waited for the lock has started its instance at the first one. */
   RELEASE(p, command) {
     const { value } = command;
     if (forward(p, command, value)) return undefined;

@@ -1,6 +1,9 @@
 /**
- * Processors of MESSAGE_SUBSCRIPTION: requests of the partitions whose elements wait for messages.
- * A request may come twice or late.
+ * Processors of MESSAGE_SUBSCRIPTION: requests of the partitions whose elements wait for messages. A request may come twice or late.
+ *
+ * A subscription is stored twice: here, on the partition that its correlation key is hashed to, and with its element. This side offers a
+ * message (state CORRELATING), and the element's side answers with CORRELATE or REJECT. After a change of the routing, requests are
+ * forwarded to the key's new partition. In a fleet, `pairing` ties a request to the present membership of both clusters.
  */
 
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
@@ -45,12 +48,12 @@ function create(p: Processing, command: Command): Rejection | undefined {
   const hasMoved = readdress(p, value);
   const known = p.state.messageSubscriptions.keyOf(value);
   const row = known === undefined ? undefined : p.state.messageSubscriptions.get(known);
-  // The answer to an offer comes to this partition. It may end the subscription, so no other one opens it now.
+  // A request is not forwarded while an offer is open: the answer comes here and may end the subscription, so it must not open elsewhere.
   if (row?.state !== 'CORRELATING' && forwardRequest(p, command)) return undefined;
   if (known !== undefined && row !== undefined) {
     if (row.value.revision < value.revision) updateDefinition(p, known, row, value);
     if (row.state === 'CORRELATING') sendOffer(p, known);
-    // The source of a move may have taken this offer, and then it does not open the subscription at the target.
+    // If the instance has just moved here, its former partition may have taken the offer, so the offer cannot replace the acknowledgement.
     if (row.state !== 'CORRELATING' || hasMoved) acknowledge(p, 'CREATE', value);
     return undefined;
   }
@@ -121,8 +124,7 @@ function remove(p: Processing, command: Command): Rejection | undefined {
 }
 
 /**
- * Changes a subscription of an instance that this partition has, too. If the routing has changed since, the other
- * partition must hear of it.
+ * After a migration, updates a subscription whose instance is on this partition, too. If its key has left since, tells the new partition.
  */
 function migrate(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
@@ -169,8 +171,8 @@ function offeredTo(p: Processing, command: Command): { readonly key: number; rea
 }
 
 /**
- * Passes a request on if this partition does not decide about its correlation key. The element goes on to ask this
- * partition, so the first subscription that is not acknowledged is the first one of this partition.
+ * Forwards a request if another partition now decides about its correlation key. The element's partition keeps addressing this one, so
+ * `firstUnacknowledged` stays relative to the requests sent here.
  */
 function forwardRequest(p: Processing, command: Command): boolean {
   const { value } = command;
@@ -182,8 +184,8 @@ function forwardRequest(p: Processing, command: Command): boolean {
 }
 
 /**
- * Of a request that is passed on. Only this partition knows that a subscription was open or closed before: then the
- * request to open it says so, see {@link isAcknowledged}.
+ * The `firstUnacknowledged` of a forwarded request: the lowest subscription key whose opening the sender may still request. Only this
+ * partition knows that a subscription was opened or closed before. It then passes a higher key, which {@link isAcknowledged} detects.
  */
 function firstUnacknowledged(p: Processing, { intent, value }: Command): number {
   if (intent === 'CREATE' && p.state.settledSubscriptions.has(value)) return counterOfKey(value.subscriptionKey) + 1;
@@ -195,13 +197,13 @@ function isAcknowledged({ firstUnacknowledged: first, subscriptionKey }: Value<'
   return first > counterOfKey(subscriptionKey);
 }
 
-/** Whether the element of this partition has ended that waited. Its request had to wait for a change of the routing. */
+/** Whether the request is from an element of this partition that has ended while the request waited for a change of the routing. */
 function hasEndedHere(p: Processing, { firstUnacknowledged, subscriptionKey }: Value<'MESSAGE_SUBSCRIPTION'>): boolean {
   const isOwn = firstUnacknowledged < 0 && partitionOfKey(subscriptionKey) === p.config.partition;
   return isOwn && p.state.processMessageSubscriptions.get(counterOfKey(subscriptionKey)) === undefined;
 }
 
-/** What is written about a subscription that ends, or may end. */
+/** The value for the event of a subscription that may end. A forwarded one gets the sender's newest `firstUnacknowledged`. */
 function closing({ value }: MessageSubscriptionRow, request: Value<'MESSAGE_SUBSCRIPTION'>): Value<'MESSAGE_SUBSCRIPTION'> {
   if (value.askedPartitionId === 0) return value;
   return { ...value, firstUnacknowledged: Math.max(value.firstUnacknowledged, request.firstUnacknowledged) };

@@ -1,4 +1,8 @@
-/** Processors of MESSAGE_TRANSFER and FORWARDED_COMMAND: what partitions send each other after a change of the routing. */
+/**
+ * Processors of MESSAGE_TRANSFER and FORWARDED_COMMAND. When the number of partitions changes, correlation keys are hashed to other
+ * partitions. Each partition then sends the affected messages and subscriptions to their new partitions in numbered slices, which are
+ * acknowledged one by one, and forwards the commands that still reach it.
+ */
 import { rejection } from '../../protocol/record.ts';
 import { continueTransfer, sliceTaken, takeSlice } from '../fleet/message-transfer.ts';
 import type { Processors } from '../processing/processing.ts';
@@ -9,7 +13,7 @@ export const messageTransferCommands: Processors<'MESSAGE_TRANSFER'> = {
     continueTransfer(p);
     return undefined;
   },
-  /** A partition that does not know of the change yet gets the slice again. */
+  /** A partition that does not know of the change yet rejects the slice, and gets it again later. */
   TAKE(p, { value }) {
     const { partitionId, partitionCount, number } = value;
     if (partitionCount !== p.routing.partitionCount)

@@ -24,7 +24,7 @@ import { dispatchMessage } from '../routing/fleet-deliveries.ts';
 import { takesHere } from '../routing/places.ts';
 import { decides, forward, redirectMessage } from '../routing/routing.ts';
 
-/** Longest time for which a message without a time to live waits for its turn, in milliseconds. */
+/** Longest time for which a message without a time to live waits behind earlier messages for a subscription, in milliseconds. */
 const TURN_MS_MAX = 120_000;
 
 export const messageCommands: Processors<'MESSAGE'> = {
@@ -57,7 +57,7 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
   }
   const elsewhere = redirectMessage(p, value.correlationKey);
   if (elsewhere !== undefined) return elsewhere;
-  // A message in the form of a reservation would be migrated, and take the id from its run.
+  // Old releases stored the id reservations of jobs as messages. A message in that form would be converted, and take the id from its job.
   const reservation = reservationOfMessage(value);
   if (p.state.messages.hasId(value) || (reservation !== undefined && p.state.runIds.keyOf(reservation) >= 0)) {
     return rejection(
@@ -76,7 +76,8 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
 /** Buffers a message and offers it. Returns the event. */
 export function bufferMessage(p: Processing, value: Value<'MESSAGE'>): RecordOf<'MESSAGE'> {
   const { tenantId, onlyProcessId, correlationKey } = value;
-  // Elements subscribe where a start lock is, and none waits for the id of a job.
+  // In a fleet, a message stays in a cluster that has the subscriptions for its key. So does one whose key has started a running instance
+  // here, because elements subscribe there too, and one that reserves a job's id, for which no element waits.
   const mayStay =
     takesHere(p, correlationKey) || hasReservationName(value) || p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey);
   if (!mayStay) return passOn(p, value);
@@ -92,7 +93,9 @@ export function bufferMessage(p: Processing, value: Value<'MESSAGE'>): RecordOf<
   return published;
 }
 
-/** Sends a message to a place of its key, as for a caller that is no proxy. A row for no process stays, and holds its id. */
+/**
+ * Sends a message on to a cluster that has the subscriptions for its key. A LEAVING row, which no process gets, keeps its id taken here.
+ */
 function passOn(p: Processing, value: Value<'MESSAGE'>): RecordOf<'MESSAGE'> {
   const { name, correlationKey, variables, tenantId, onlyProcessId } = value;
   const timeToLive = timeToSend(value, value.timeToLive);

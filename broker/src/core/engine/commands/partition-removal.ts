@@ -1,6 +1,9 @@
 /**
- * Processors of PARTITION_REMOVAL. The leader of the deployment partition gives CLOSE and DELETE when the reports of all
- * partitions allow it; see `../fleet/removal-report.ts`.
+ * Processors of PARTITION_REMOVAL, which lowers the number of partitions in three steps: DRAIN empties the highest partitions, CLOSE takes
+ * them out of use, and DELETE forgets them.
+ *
+ * The deployment partition is partition 1, which decides such changes and distributes them to the others. Its leader gives CLOSE and DELETE
+ * when the reports of all partitions allow it (`../fleet/removal-report.ts`).
  */
 import type { EventIntent } from '../../protocol/command-intents.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -75,7 +78,7 @@ function outdated(): Rejection {
   return rejection('INVALID_STATE', 'Expected the next step of the removal of partitions, but the removal has changed');
 }
 
-/** Makes the partitions behind `partitionId`, which are being added, begin above the keys of deleted ones. */
+/** Makes the partitions above `partitionId`, which are being added, begin above the keys of deleted ones. */
 export function skipDeletedKeys(p: Processing, partitionId: number): void {
   const lastKey = p.state.removal.deletion?.lastKey;
   if (lastKey === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * Processors of PARTITION: the leader sets what the engine uses from now on, for example the time
- * zone; and the deployment partition raises the feature level of all partitions.
+ * Processors of PARTITION: the leader sets what the engine uses from now on, for example the time zone; and the deployment partition raises
+ * the feature level of all partitions. The feature level says which records and formats a cluster may write.
  */
 import { rangeText } from '../../protocol/levels.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';

@@ -1,6 +1,8 @@
 /**
- * Processors of PROCESS_INSTANCE_CREATION: find the definition, check the request, and start the
- * instance.
+ * Processors of PROCESS_INSTANCE_CREATION: find the definition, check the request, and start the instance.
+ *
+ * A request with a business id or a request id belongs to the partition and, in a fleet, the cluster that this id is hashed to. After the
+ * clusters have changed, a proxy first asks the id's former owners whether they still have it, with the claim IF_HELD.
  */
 
 import type { ExecutableElement, ExecutableProcess } from '../../model/executable.ts';
@@ -56,7 +58,7 @@ function create(p: Processing, command: Command, awaited: boolean): Rejection | 
   return startInstance(p, command, row, model, awaited);
 }
 
-/** A former owner of the routing key only says whether it holds it, also while it takes no new instances. */
+/** A former owner only says whether it has an instance with the id, and does so even while it takes no new instances. */
 function refuseInFleet(p: Processing, value: Command['value']): Rejection | undefined {
   if (value.claim !== 'IF_HELD') return refuseEra(p, value) ?? refuseCreate(p);
   return refuseRunning(p, value, processIdOf(p, value)) ?? refuseEra(p, value) ?? verdict('notHeld');
@@ -76,7 +78,7 @@ function refuseRunning(p: Processing, { tenantId, businessId }: Command['value']
   );
 }
 
-/** The instance exists since an earlier request. The caller gets its result, now or at its end. */
+/** An earlier try of this request has created the instance. The caller gets its result, now or at its end. */
 function awaitAgain(p: Processing, command: Command, { value, result }: Pick<RequestRow, 'value' | 'result'>): Rejection | undefined {
   const key = 'processInstanceKey' in value ? Number(value.processInstanceKey) : -1;
   if (result !== undefined) {
@@ -103,8 +105,9 @@ function awaitAgain(p: Processing, command: Command, { value, result }: Pick<Req
 }
 
 /**
- * What the state remembers of the wish for a result, so that a repeated request gets it, too. Without an id, a
- * request is repeated only at another leader, and by its number.
+ * What the state stores about a caller that awaits the result, so that a repeated request gets the result, too. A request without the
+ * client's request id is repeated only by its gateway, at a new leader, and is then recognized by the gateway's number for it
+ * (`awaitedBy`).
  */
 function keptWish({ requestId, value }: Command): Pick<Command['value'], 'fetchVariables' | 'awaitedBy'> {
   const awaitedBy = requestId > PROCESS_REQUESTS_MAX ? requestId : 0;

@@ -44,7 +44,7 @@ function migrate(p: Processing, command: RecordOf<'PROCESS_INSTANCE_MIGRATION'>)
   if (waitsOrIsAwaited(p, processInstanceKey))
     return rejection('INVALID_STATE', 'Expected to migrate a run, but it waits for another run of its sequence or id, or one waits for it');
   const source = root.instance;
-  // Zeebe's clients never set `checkJoins`, and expect a refusal for a waiting flow without a mapping. So the flag decides both.
+  // Zeebe's clients never set `checkJoins`, and expect a refusal for an unmapped flow with a waiting token. So it also enables inference.
   const plan = planMigration(root, definition, mappingInstructions, { infersFlows: checkJoins });
   if (isProblem(plan)) return plan;
   const refused = migrateAll(plan, checkJoins) ?? migrateCompensations(plan, checkCompensation);

@@ -1,6 +1,8 @@
 /**
- * Processors of PROCESS_MESSAGE_SUBSCRIPTION: answers and offers of the partitions that hold the
- * messages. Each may come twice or late.
+ * Processors of PROCESS_MESSAGE_SUBSCRIPTION: answers and offers of the partitions that hold the messages. Each may come twice or late.
+ *
+ * This is the waiting element's side of a subscription. The partition of a message offers it to a subscription, and the partition of the
+ * waiting element takes or rejects it. A subscription with an `entryKey` belongs to a wait in the journal of a job's handler.
  */
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -42,8 +44,8 @@ function created(p: Processing, command: Command): Rejection | undefined {
 }
 
 /**
- * Processes the offer of a message. If there is no subscription, the message was taken before: a
- * subscription is closed only after the other partition knows that.
+ * Processes the offer of a message. If the subscription is gone, the offer is a repeat of one that was taken: otherwise a subscription is
+ * deleted only after the other partition has closed its side.
  */
 function correlate(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
@@ -69,7 +71,7 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
   return undefined;
 }
 
-/** The partition that makes an offer. One of another cluster counts its own id from there. */
+/** The partition that has made an offer. For another cluster (`pairing` > 0), its id here is derived from the message's key. */
 function senderOf(p: Processing, offer: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>): number {
   return offer.pairing === 0 ? offer.subscriptionPartitionId : partitionIdOf(p.config, offer.messageKey);
 }
@@ -92,7 +94,7 @@ function accept(p: Processing, { key, row }: Found, { messageKey, variables, off
   return value;
 }
 
-/** Settles a wait in a journal. A message that the job will never see is left to others. */
+/** Gives a message to a wait in a job's journal. If the job would never see it, the offer is rejected, so that others can take it. */
 function takeForJob(p: Processing, found: Found, offered: Command['value']): void {
   const { entryKey } = found.row.value;
   const offeredBy = senderOf(p, offered);
@@ -115,7 +117,7 @@ function take(p: Processing, found: Found, offered: Value<'PROCESS_MESSAGE_SUBSC
   const event = p.models.element(context.instance.processDefinitionKey, value.elementId);
   triggerOrDefer(context, event, value.variables, offered);
   const { processInstanceKey, tenantId, messageName: name, correlationKey } = value;
-  // Only a subscription that stays open can bring more.
+  // A suspended instance queues its messages. If that queue is full and the subscription stays open, publishers must be refused.
   if (!value.interrupting && offered.pairing === 0 && isQueueFull(p.state, processInstanceKey))
     reportFullQueue(p, offered.subscriptionPartitionId, processInstanceKey, { kind: 'MESSAGE', tenantId, name, correlationKey });
   answerOffer(p, 'CORRELATE', value, senderOf(p, offered), found.row.value);

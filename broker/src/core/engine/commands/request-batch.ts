@@ -1,4 +1,4 @@
-/** Processors of REQUEST_BATCH: requests whose time is over are forgotten. */
+/** Processor of REQUEST_BATCH EXPIRE: forgets old request ids, which the state remembers for a while to deduplicate repeated requests. */
 import type { Processors } from '../processing/processing.ts';
 
 export const requestBatchCommands: Processors<'REQUEST_BATCH'> = {

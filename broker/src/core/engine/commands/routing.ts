@@ -1,8 +1,8 @@
 /**
- * Processors of ROUTING. When partitions are added or removed, correlation keys and request ids are hashed over those that
- * stay. The deployment partition tells the others, and they send each other what has to move. An hour later
- * nobody remembers requests that were answered before, and no packet from before is under way. Then requests go
- * to the new partition at once, and the routing can change again.
+ * Processors of ROUTING. When partitions are added or removed, correlation keys and request ids are hashed over the new number of
+ * partitions. The deployment partition tells the others, and they send each other the messages and subscriptions that have to move. An hour
+ * later nobody remembers requests that were answered before, and no packet from before is under way. Then requests go to the new partition
+ * at once, and the routing can change again.
  */
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -15,11 +15,11 @@ type Command = RecordOf<'ROUTING'>;
 
 export const routingCommands: Processors<'ROUTING'> = { CHANGE: change, SETTLE: settle };
 
-/** Begins to use all partitions that stay, unless the last change is not settled yet. Then it follows later. */
+/** Begins to route over the present number of partitions. If the last change is not settled yet, this is called again when it is. */
 export function changeRouting(p: Processing): void {
   const { routing } = p;
   const partitionCount = p.state.removal.open?.partitionCount ?? p.partitionCount;
-  // Other clusters take the highest number that they have received.
+  // In a fleet the number never falls, because other clusters keep using the highest one that they have received.
   if (partitionCount < routing.partitionCount && isInFleet(p.state)) return;
   const isSettled = routing.previousCount === routing.partitionCount;
   if (p.state.partition.addition?.isComplete !== true || !isSettled || partitionCount === routing.partitionCount) return;

@@ -1,4 +1,7 @@
-/** Processors of RUN_OUTPUT. A suspension defers none of them. */
+/**
+ * Processors of RUN_OUTPUT: the stream of items that the handlers of a process instance emit. Workers EMIT, clients READ or FOLLOW, EXPIRE
+ * drops old output, and SWEEP drops output for an erasure of personal data. All of them work while the instance is suspended.
+ */
 import { wireKey } from '../../protocol/key.ts';
 import { rejection } from '../../protocol/record.ts';
 import { outputHead } from '../../protocol/values/run-output.ts';
@@ -9,9 +12,9 @@ import { answerOf, follow } from '../runs/output/followers.ts';
 import { presentWriters, writerOf } from '../state/appliers/run-output.ts';
 import { type OutputRow, outputBytes } from '../state/outputs.ts';
 
-/** Jobs of one process instance that emit at a time. */
+/** Most jobs of one process instance that may emit at the same time. */
 const WRITERS_MAX = 1_000;
-/** What one command lets expire. It ends with the instance that exceeds the bytes. */
+/** Limits for one EXPIRE. It stops after the instance that exceeds the bytes. */
 const EXPIRED = { instancesMax: 500, bytesMax: 8 * 1024 * 1024 };
 /** The instances that one answer to SWEEP lists. */
 const SWEPT_MAX = 500;
@@ -59,7 +62,7 @@ export const runOutputCommands: Processors<'RUN_OUTPUT'> = {
   SWEEP(p, { value: { keys, after } }) {
     const { outputs, failedRuns } = p.state;
     outputs.heads.require(keys.filter((key) => outputs.heads.has(key)));
-    // An erasure searches the failed runs of the state, too. The way to a retry has nothing to search.
+    // The output of a failed run that the state still has stays, because an erasure searches that run itself. A retried one is only a link.
     const isSearched = (key: number): boolean => failedRuns.ofRun(key)?.value.nextKey === -1n;
     let bytes = 0;
     const left = keys.filter((key) => {

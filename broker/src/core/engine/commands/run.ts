@@ -1,4 +1,11 @@
-/** Processors of RUN: they get, cancel, retry and send to a run that has not ended. The gateway reads any other from the history. */
+/**
+ * Processors of RUN: they get, cancel, retry and send to a run that has not ended. A run is the process instance of an enqueued job. The
+ * gateway reads ended runs from the history.
+ *
+ * A command names a run by its key or by its id. A reservation is the row that keeps a second run from taking an id. It is on the partition
+ * that the id is hashed to, the id's owner. If the id's runs are on another partition, the answer has their key, and the gateway asks
+ * there.
+ */
 
 import { verdict } from '../../protocol/claim.ts';
 import { documentOfVariables } from '../../protocol/document.ts';
@@ -84,7 +91,9 @@ export const runCommands: Processors<'RUN'> = {
   },
 };
 
-/** Makes a processor that finds the runs of its command. For an id without one, it answers with the key that holds the id. */
+/**
+ * Makes a processor that finds the open runs of its command. For an id without one here, it answers with the key in the id's reservation.
+ */
 function withRuns(
   act: (p: Processing, asked: Asked, newest: OpenRun, runs: readonly OpenRun[]) => Rejection | undefined,
 ): Processor<'RUN'> {
@@ -189,7 +198,7 @@ function notHere(p: Processing, asked: Asked): Rejection {
 }
 
 function viewFor(p: Processing, { readScopes, states }: Asked, run: OpenRun): RunView {
-  // Only the commands for many runs name states, and nobody reads their answers.
+  // Only bulk commands name `states`, and nobody reads their answers, so the input is left out.
   return viewOfRun(p, run, states.length === 0 && isAllowed(readScopes, run.instance.tenantId, run.instance.bpmnProcessId));
 }
 
@@ -210,7 +219,7 @@ function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly Ope
   return answer(p, newest, { ...view, state: 'CANCELED', isUndoing: isUndoing(p, newest) }, reports);
 }
 
-/** A completed run keeps its id beside a debounced one that is open. */
+/** The ended run that still reserves the id, as a completed run does beside an open debounced one. A cancellation frees that id, too. */
 function endedHolder(p: Processing, asked: Asked): bigint | undefined {
   const reservation = asked.businessId === '' ? undefined : findReservation(p, sequenceOf(asked));
   return reservation !== undefined && hasStayed(p, reservation.latestKey) && !isShared(p, sequenceOf(asked, reservation.runKey))
@@ -243,7 +252,9 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
   return answer(p, run, viewFor(p, asked, retried), reportsOfOpen(p, retried));
 }
 
-/** A handler that runs, sleeps or undoes its steps has begun with the old input. */
+/**
+ * Replaces the input for a retry. A run whose handler is running, sleeping or undoing its steps refuses, as it has begun with the old one.
+ */
 function changeInput(p: Processing, run: OpenRun, input: string): Rejection | undefined {
   const state = isUndoing(p, run) ? 'being undone' : stateOfRun(p, run).toLowerCase();
   if (!['delayed', 'retrying', 'failed'].includes(state))
@@ -261,13 +272,13 @@ function changeInput(p: Processing, run: OpenRun, input: string): Rejection | un
 function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {
   const { incidents } = p.state;
   const incidentKey = existing(incidents.ofJob(jobKey), 'the incident of job', jobKey);
-  // A run from before feature level 4 does not know its attempts, and may not be safe to repeat.
+  // A run from before feature level 4 has not stored its number of attempts. It gets only one, because it may not be safe to repeat.
   p.emit('JOB', 'RETRIES_UPDATED', jobKey, { ...job, retries: job.enqueuedAt < 0 ? 1 : job.run.attempts });
   p.emit('INCIDENT', 'RESOLVED', incidentKey, incidents.table.known(incidentKey).value);
   announceJob(p, job);
 }
 
-/** Takes the entries out of the journal that run again. */
+/** For a retry: removes those entries from the job's journal of durable steps that are to run again, and renumbers the others. */
 function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: string): Rejection | undefined {
   const { journals } = p.state;
   const [settled, hasFormat] = [journals.of(jobKey).settledAfter(0), journals.of(jobKey).edition > 0];
@@ -279,7 +290,7 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   if (fromStep !== '') {
     withdrawEntries(p, jobKey);
     dropMarks(p, jobKey, 'KEPT_CHILD');
-    // A checkpoint may be from behind that step.
+    // The checkpoint may have been saved after that step, so it is dropped.
     dropMarks(p, jobKey, 'CHECKPOINT');
     replaceLocal(p, job, job.elementInstanceKey, '{}');
   }
@@ -292,7 +303,7 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   const keyOf = ({ order }: Entry): number => existing(keys.get(order), 'settled entry', order);
   const staying = new Set(kept);
   const dropped = settled.filter((entry) => !staying.has(entry));
-  // A retry from a wait asks for a new message.
+  // Consumed messages return to the mailbox, except that of the wait named by `fromStep`: a retry from there asks for a new message.
   putBack(
     p,
     dropped.filter((entry) => entry.form === 'RECEIVE' || !isNamed(entry, fromStep)),
@@ -301,8 +312,8 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   for (const [key, open] of dropped.length === 0 ? [] : journals.of(jobKey).open())
     if (hasFormat || open.form === 'RECEIVE') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...open, openedAfter: keptBefore(open) });
   for (const entry of dropped) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', keyOf(entry), { ...entry, value: '' });
-  // A cancellation before the handler makes such a fan-out again must still undo its completed children, whose results are now in marks.
-  // So it stays open without inputs, and the worker's next write replaces it.
+  // A fan-out (one call with many children) that runs again may have completed children to undo. If the run is canceled before the handler
+  // repeats the fan-out, they must still be undone. So it stays open without inputs, and the worker's next write replaces it.
   for (const entry of fromStep === '' ? dropped : [])
     if (entry.form === 'FAN_OUT' && entry.hasUndo && !entry.isFailed)
       p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, order: 0, endTime: -1, openedAfter: keptBefore(entry) });

@@ -1,4 +1,7 @@
-/** Processors of SCHEDULE. The gateway has checked the form of the settings. */
+/**
+ * Processors of SCHEDULE. The gateway has checked the form of the settings. A schedule starts runs of a job or a process; a "time" is one
+ * of its occurrences. It is stored on the partition and cluster that its id is hashed to.
+ */
 import { dayOf, firstTimes } from '../../model/time/recurrence.ts';
 import { verdict } from '../../protocol/claim.ts';
 import { documentEntries } from '../../protocol/document.ts';
@@ -28,7 +31,7 @@ import { nameOfSchedule } from '../state/schedules.ts';
 
 type Answer = Partial<ScheduleAnswer>;
 
-/** The schedules of one partition, and the characters in all their variables. They stay in memory. */
+/** Limits for the schedules of one partition, and for the characters in all their variables, because they all stay in memory. */
 const SCHEDULES: SharedLimit = { sharedMax: 250_000, tenantShare: 1_000, totalMax: 300_000 };
 const CHARACTERS: SharedLimit = { sharedMax: 128 * 1024 * 1024, tenantShare: 1024 * 1024, totalMax: 160 * 1024 * 1024 };
 /** Request ids that a schedule remembers. */
@@ -61,7 +64,7 @@ function find(p: Processing, asked: ScheduleValue): ScheduleDraft | Rejection | 
   const draft = ScheduleDraft.of(p, schedules.keyOf(name));
   if (!isAllowed(asked.scopes, asked.tenantId, draft?.value.settings.processId)) return forbidden(`the schedule '${asked.scheduleId}'`);
   if (draft !== undefined) return draft;
-  // The gateway asks again until the move has ended.
+  // The schedule is moving to another partition. A redirection to this one makes the gateway ask again until the move has ended.
   if (schedules.frozen(name) !== undefined) return redirection(p.config.partitionId);
   const elsewhere = redirectMessage(p, scheduleRoutingKey(asked.scheduleId)) ?? refuseEra(p, asked);
   if (elsewhere !== undefined) return elsewhere;
@@ -88,7 +91,7 @@ function changing(change: (p: Processing, draft: ScheduleDraft, asked: ScheduleV
   };
 }
 
-/** Who may only operate does not get the variables of others. */
+/** Only GET and SET show the variables, because a caller who may only pause or run a schedule must not read them. */
 function answer(p: Processing, key: number, result: Answer): undefined {
   const value = p.state.schedules.table.get(key)?.value;
   const { intent, value: asked } = p.command as RecordOf<'SCHEDULE'>;
@@ -112,7 +115,7 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
   // What is due starts with the former settings.
   before?.advance();
   const hasOtherTimes = old === undefined || TIME_SETTINGS.some((name) => old[name] !== settings[name]);
-  // Other times would leave out the one that waits for its jitter, and a shorter jitter would make it a missed one.
+  // A time that only waits for its jitter starts now: new times would leave it out, and a shorter jitter would make it a missed one.
   if (hasOtherTimes || settings.jitterMs < old.jitterMs) before?.endJitter();
   const draft = new ScheduleDraft(p, before?.key ?? p.nextKey(), { ...asked, progress: before?.progress ?? asked.progress });
   if (settings.endAtMs === 0 && draft.next(p.nowMs) === Number.POSITIVE_INFINITY)
@@ -123,7 +126,9 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
   return answer(p, draft.key, { isChanged: looksChanged(old, settings) });
 }
 
-/** An answer shows the defaults of unset options, so passing it back changes nothing that the caller sees. */
+/**
+ * Whether the settings differ in a way that callers can see. An answer shows defaults for unset options, so sending it back is no change.
+ */
 function looksChanged(old: ScheduleSettings | undefined, settings: ScheduleSettings): boolean {
   const { unsetOptions } = settings.jobOptions;
   return old === undefined || !isSame({ ...old, jobOptions: { ...old.jobOptions, unsetOptions } }, settings);
@@ -171,7 +176,7 @@ function pause(_p: Processing, draft: ScheduleDraft): Answer {
 function resume(p: Processing, draft: ScheduleDraft): Answer {
   if (!draft.progress.isPaused) return {};
   Object.assign(draft.progress, { isPaused: false, pausedByKey: -1n, changedAtMs: p.nowMs });
-  // A pause is meant to prevent runs, so only a schedule that asks for all times gets them.
+  // A pause is meant to prevent runs, so the times that passed meanwhile are caught up only with `missed: ALL`.
   if (draft.value.settings.missed !== 'ALL' && draft.progress.nextMs >= 0 && draft.progress.nextMs <= p.nowMs) draft.continueAfter(p.nowMs);
   draft.advance(true);
   draft.save();

@@ -1,4 +1,7 @@
-/** Keeps a caller without the codec, such as the web page or the command line, from replacing a sealed value with a readable one. */
+/**
+ * Keeps a caller without the payload codec, such as the web page or the command line, from replacing a sealed value with a readable one.
+ * The codec of an SDK seals a value by encrypting it into an envelope, a JSON object with a reserved member.
+ */
 import { ENVELOPE_MEMBER } from '../../feel/envelope.ts';
 import { documentMembers } from '../../protocol/document.ts';
 import { NO_KEY } from '../../protocol/key.ts';

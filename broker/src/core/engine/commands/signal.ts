@@ -86,7 +86,9 @@ function triggerCatches(p: Processing, key: number, value: Value<'SIGNAL'>): voi
   if (last !== undefined && reached.length === SIGNAL_CATCHES_MAX) p.follow('SIGNAL', 'BROADCAST', key, { ...value, resumeAfter: last });
 }
 
-/** Any partition accepts signals, so all are told. */
+/**
+ * Reports a suspended receiver whose queue of deferred events is full. Any partition accepts signals, so all must learn to refuse this one.
+ */
 function reportIfFull(p: Processing, subscriptionKeys: readonly number[], { tenantId, signalName: name }: Value<'SIGNAL'>): void {
   const { signalSubscriptions, elements } = p.state;
   const full = subscriptionKeys

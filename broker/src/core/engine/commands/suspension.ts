@@ -13,7 +13,7 @@ import { isHome } from '../routing/membership.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { instanceSuspensionId, suspensionId } from '../state/suspensions.ts';
 
-/** Suspended processes and job types. A new partition is told all of them in one step. */
+/** Limit for suspended processes and job types, because a new partition is sent all of them in one engine step. */
 const NAMED_SUSPENSIONS: SharedLimit = { sharedMax: 1_000, tenantShare: 10, totalMax: 2_000 };
 
 export const instanceSuspensionCommands: Processors<'INSTANCE_SUSPENSION'> = { SUSPEND: suspendInstance, RESUME: resumeInstance };
@@ -79,7 +79,7 @@ function decide(p: Processing, command: RecordOf<'SUSPENSION'>): Rejection | und
   const full = suspends ? refuseAnother(p, value.tenantId) : undefined;
   if (full !== undefined) return full;
   const event = applyEverywhere(p, suspends, value);
-  // The new revision brings the change to a cluster of the fleet that cannot be reached now.
+  // A new revision of the fleet's definitions makes the home send the change later to a cluster that cannot be reached now.
   if (isHome(p)) definitionsChanged(p);
   answerWhenDistributed(p, event);
   return undefined;
@@ -98,7 +98,10 @@ function applyEverywhere(p: Processing, suspends: boolean, value: Value<'SUSPENS
   return event;
 }
 
-/** A cluster that joins a fleet, or returns to it, takes over the suspended processes and job types of the home. */
+/**
+ * A cluster that joins a fleet, or returns to it, takes over the suspended processes and job types of the home, the cluster that takes
+ * deployments.
+ */
 export function adoptSuspensions(p: Processing, ofHome: readonly Value<'SUSPENSION'>[]): void {
   const { suspensions } = p.state;
   const wanted = new Set(ofHome.map(suspensionId));

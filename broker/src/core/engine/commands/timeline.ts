@@ -1,4 +1,10 @@
-/** Processors of TIMELINE: the causes of commands of other partitions, the end of the pause after a restore, and planned promotions. */
+/**
+ * Processors of TIMELINE, which serve backup and disaster recovery. A timeline is one unbroken history of a cluster.
+ *
+ * - NOTE_CAUSES records the positions in other partitions' logs that the next commands depend on, so that a restore is consistent.
+ * - QUIESCE stops or reopens the intake of commands for the planned promotion of a standby cluster.
+ * - RESUME ends the pause in which a partition starts after a restore.
+ */
 import { rejection } from '../../protocol/record.ts';
 import { UNTIL_RESUME } from '../../protocol/values/timeline.ts';
 import type { Processors } from '../processing/processing.ts';

@@ -38,7 +38,7 @@ function startByTimer(p: Processing, command: RecordOf<'TIMER'>, timer: RecordOf
   p.emit('TIMER', 'TRIGGERED', command.key, timer);
   spreadStart(p, definition, timer.targetElementId, '{}');
   repeatTimer(p, timer, -1);
-  // The other clusters get the next due date at once.
+  // In a fleet, the other clusters are sent the next due date at once, so that one that takes over the timers does not fire this again.
   if (p.state.fleet.list !== undefined) p.effects.push({ kind: 'fleetChanged', isAwaited: false });
   return undefined;
 }

@@ -46,8 +46,8 @@ function openTask(p: Processing, key: number, verb: string): OpenTask | Rejectio
 }
 
 /**
- * A command that completes, assigns or claims may name a person in `candidateUsersList`, and their groups in `candidateGroupsList`.
- * It then needs a task that this person has, or that nobody has and they are a candidate for.
+ * A command that completes, assigns or claims may name a person in `candidateUsersList`, and their groups in `candidateGroupsList`. It then
+ * needs a task that is assigned to this person, or an unassigned one for which the person is a candidate.
  */
 function ownTask(p: Processing, { key, value: asker }: Command, verb: string): OpenTask | Rejection {
   const open = openTask(p, key, verb);
