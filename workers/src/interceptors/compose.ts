@@ -3,7 +3,7 @@
  * interceptor: an error becomes an outcome, a repeated `next` starts from the delivered job, and code that was aborted does not decide the
  * outcome.
  *
- * A job with durable steps is replayed from its journal. A failure that keeps the handler from replaying is marked as a "departure": it
+ * A job with durable steps is replayed from its journal. A failure that keeps the handler from replaying is marked with `asIncident`: it
  * leads to an incident instead of failing the run, so that the run can continue after a fix.
  */
 
