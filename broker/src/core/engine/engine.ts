@@ -54,7 +54,7 @@ export class Engine {
   readonly #schedules: DueSchedules;
   #callers: Callers;
 
-  /** `modelBytesMax`: the heap for executable models. Others are built again when they are needed. Default: no limit. */
+  /** `modelBytesMax`: the memory for cached executable models. Those that do not fit are built again when needed. Default: no limit. */
   constructor(config: EngineConfig, modelBytesMax = (): number => Number.POSITIVE_INFINITY) {
     this.#modelBytesMax = modelBytesMax;
     this.config = config;
@@ -66,9 +66,10 @@ export class Engine {
   }
 
   /**
-   * Processes one committed command. It never throws: if the engine itself fails, the step is
-   * undone, the command is rejected and its process instance is banned.
-   * `isInherited`: a former leader has committed it, and may have answered it.
+   * Processes one committed command. It never throws: if the engine itself fails, the step is undone, the command is rejected and its
+   * process instance is banned. `isInherited`: a former leader has committed it, and may have answered it.
+   *
+   * A banned instance processes no further commands, and can only be canceled.
    */
   process(command: AnyRecord, isInherited = false): Step {
     this.#models.trim(this.#modelBytesMax);
@@ -117,12 +118,14 @@ export class Engine {
     return undefined;
   }
 
-  /** Answers a command that `isRead`. The state stays as it is, also in its stored form, and the step has no records. */
+  /** Answers a read-only command (see `isRead`). The state stays as it is, also in its stored form, and the step has no records. */
   read(command: AnyRecord): Step {
     return this.#dryRun(command, (p) => this.#run(p, false));
   }
 
-  /** Answers a command that must stay out of the log, because it has a readable value for a sealed variable. Others get no answer. */
+  /**
+   * Rejects a command that must stay out of the log, because it would replace an encrypted variable in plain text. Others get no answer.
+   */
   screen(command: AnyRecord): Step {
     return this.#dryRun(command, (p) => {
       const refusal = refuseForeignTenant(this.state, command) === undefined ? refuseUnsealing(p) : undefined;
@@ -158,9 +161,10 @@ export class Engine {
   }
 
   /**
-   * The feature level for the next PARTITION CONFIGURE. One of the first partitions that has not been used yet begins
-   * at `firstLevel`. An added one is told its level. One that was restored before its first record has keys but no
-   * level, and takes `clusterLevel`: below that, it would drop commands of the others. Old data gets at least the lowest level of this build.
+   * The feature level (which records may be written) for the next PARTITION CONFIGURE. An unused partition of a new cluster begins at
+   * `firstLevel`. A partition that was added later is told its level. One that was restored to before its first record has keys but no
+   * level, and takes `clusterLevel`, because below that it would drop the commands of other partitions. Old data gets at least the lowest
+   * level of this build.
    */
   levelToConfigure(firstLevel: number, clusterLevel = 0): number {
     const { partition, distributions } = this.state;
@@ -169,14 +173,14 @@ export class Engine {
     return Math.max(level, partition.isUsed || distributions.lastReceived > 0 ? clusterLevel : firstLevel);
   }
 
-  /** Must be called when another broker leads: the callers ask that one. */
+  /** Forgets all callers that wait for an answer. Must be called when another broker takes the lead, because they then ask that one. */
   forgetCallers(): void {
     this.#callers = new Callers(this.state.undoLog);
   }
 
   /**
-   * Applies an event of the log, on followers and after a restart. Returns what it needs: then nothing
-   * has changed, and the event must be applied again.
+   * Applies an event of the log, on followers and after a restart. If it needs rows that are only in the store, it changes nothing and
+   * returns them; load them, and apply the event again.
    */
   replay(record: AnyRecord): MissingRows | undefined {
     if (record.recordType !== 'EVENT') return undefined;

@@ -1,4 +1,7 @@
-/** The business ids of running instances, which clusters compare after one was given up or went back in time. It only reads the state. */
+/**
+ * Lists and looks up the business ids of running instances. After a cluster of a fleet was given up or restored, the clusters compare these
+ * to find ids that run twice. It only reads the state.
+ */
 import type { State } from '../state/state.ts';
 
 /** Most ids that a cluster lists, and most characters in them, so that they fit into one gRPC message. */
@@ -16,7 +19,7 @@ export function withinLimits(names: Iterable<string>): readonly string[] {
   return listed;
 }
 
-/** Those of `names` that an instance has here. A frozen one does not count, because the target of its move may have it, too. */
+/** Those of `names` that an instance has here. One that is frozen for a move does not count, because the move's target may have it, too. */
 export function runningAmong({ creations, moves }: State, names: readonly string[]): readonly string[] {
   creations.requireHolders(names);
   return names.filter((name) => {

@@ -1,4 +1,7 @@
-/** The one way in which a partition's knowledge of its fleet changes. */
+/**
+ * The only way to change what a partition has stored about its fleet of clusters. The deployment partition is partition 1, which decides
+ * such changes and distributes them to the others.
+ */
 
 import { type RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -8,7 +11,7 @@ import { distribute } from '../routing/distribution.ts';
 import { timelineOf } from '../routing/membership.ts';
 import { followFleet } from './linked-clusters.ts';
 
-/** On the deployment partition: changes some members, on all partitions. Returns the event. */
+/** On the deployment partition: changes some fields of the fleet's value, on all partitions. Returns the event. */
 export function changeFleet(p: Processing, changes: Partial<Value<'FLEET'>>): RecordOf<'FLEET'> {
   const key = p.nextKey();
   const value = { ...(p.state.fleet.value ?? fleet.codec.initial), ...changes, timeline: timelineOf(p.state) };

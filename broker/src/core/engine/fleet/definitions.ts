@@ -1,4 +1,8 @@
-/** What the home of a fleet does after a deployment or a deletion. Its broker brings the change to the other clusters. */
+/**
+ * What the home does after a deployment or a deletion. The home is the one cluster of a fleet that takes deployments, fires timer start
+ * events and changes the list of clusters. It raises the revision of its definitions, upon which its broker copies the change to the other
+ * clusters, and the answer to the client waits for that.
+ */
 import { isLinked } from '../../protocol/fleet-list.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';

@@ -1,6 +1,11 @@
 /**
- * Finds the routing keys that a partition holds although another cluster owns them, and its strays. Within an era it gets no further ones,
- * so each row needs one look, and what was found only shrinks. It only reads the state.
+ * Two incremental scans of a partition's rows, needed after the clusters of a fleet have changed. A routing key (a business id, correlation
+ * key or request id) is hashed to one cluster of the fleet, its owner.
+ *
+ * One scan finds the routing keys that this partition still has rows for although another cluster owns them; proxies must keep asking here
+ * about those. The other finds strays: correlation keys with messages here although this cluster is no longer among those in which elements
+ * subscribe for them. Until the owners change again, no further such keys arise, so each row needs one look, and the findings only shrink.
+ * It only reads the state.
  */
 
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
@@ -23,7 +28,7 @@ import type { RequestRow } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import type { Table } from '../state/table.ts';
 
-/** Most new rows that one step looks at, and most found ones that it sees again and that are still there. */
+/** Limits for one call of `advance`: the new rows that it looks at, and the earlier findings that it confirms. */
 const SEEN_ROWS_MAX = 20_000;
 const KEPT_ROWS_MAX = 50;
 
@@ -35,17 +40,17 @@ export function searchRoutingKeysOfOthers(state: State, list: RoutingKeyHolders,
   return new RoutingKeySearch(heldRoutingKeys(state), (routingKey) => ownerOf(list, routingKey) !== clusterId);
 }
 
-/** See `protocol/message-places.ts`. */
+/** Searches for correlation keys that have messages here although the cluster is not one of their places (`protocol/message-places.ts`). */
 export function searchStrays(state: State, list: FleetList, own: FleetEntry): RoutingKeySearch {
   return new RoutingKeySearch(keysOfMessages(state), (key) => !isPlace(list, own, key));
 }
 
-/** The search under one list. */
+/** One scan, valid for one list of clusters. */
 export class RoutingKeySearch<T extends RoutingKey = string> {
   readonly #isOfOthers: (routingKey: T) => boolean;
   /** Undefined when all were seen. */
   #rows: Iterator<ReadRoutingKey<T>> | undefined;
-  /** The row that is looked at, and the number of those before it in this step. A step that lacks the row goes on there. */
+  /** The current row, and how many this call has seen before it. If the row must be loaded from the store first, the scan resumes here. */
   #next: IteratorResult<ReadRoutingKey<T>> | undefined;
   #seen = 0;
   /** Each row with the hash of its routing key, in the order in which they were last seen. */
@@ -103,7 +108,7 @@ function* heldRoutingKeys(state: State): Generator<ReadRoutingKey<RoutingKey>> {
   yield* pagedRoutingKeysOf(lastingRequests.paged, ({ routedBy }) => routedBy);
 }
 
-/** An offer can outlast its message, and a start lock draws the messages for its process. */
+/** Open offers count because they can outlast their message, and start locks because they attract the messages that start their process. */
 function* keysOfMessages({ messages, messageSubscriptions, messageStarts }: State): Generator<ReadRoutingKey> {
   yield* pagedRoutingKeysOf(messages.paged, ({ value }) =>
     hasReservationName(value) || value.onlyProcessId === LEAVING ? '' : value.correlationKey,

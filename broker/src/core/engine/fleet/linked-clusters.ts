@@ -1,4 +1,11 @@
-/** Follows the list of the fleet in slices: a cluster gets the subscriptions that it lacks, and one that was removed leaves no rows. */
+/**
+ * Brings a partition's message subscriptions in line with the list of the fleet's clusters. A cluster that joins gets copies of the
+ * subscriptions that it lacks (phase COPYING, then LINKED), and the rows of one that has left are deleted (LEAVING). Both scan tables in
+ * slices, one per command.
+ *
+ * A pairing is an unbroken period in which two clusters are both members of the fleet. The rivals of a cluster are the other clusters that
+ * compete with it for correlation keys; with fewer rivals, it needs the subscriptions of more keys.
+ */
 
 import { CLUSTERS_MAX, entryOf } from '../../protocol/fleet-list.ts';
 import { clusterOfKey } from '../../protocol/key.ts';
@@ -26,7 +33,7 @@ interface SlicedRows {
 /** Most rows that one command looks at, and most records after which it stops. */
 const SEEN_ROWS_MAX = 5_000;
 const RECORDS_MAX = 1_000;
-/** See `deleteSlice`. */
+/** The index of the deliveries among the stages of `deleteSlice`. */
 const DELIVERIES_STAGE = 2;
 const BEGINNING = { piece: 0, afterKey: -1 } as const;
 
@@ -50,7 +57,9 @@ export function followFleet(p: Processing, left?: LinkedCluster): void {
   }
 }
 
-/** Returns what changes when a cluster gets other keys. Copies that it needs no more end with their waits. */
+/**
+ * Returns what changes when a cluster serves other correlation keys. Copies that it no longer needs end when their elements stop waiting.
+ */
 function followKeys(p: Processing, known: LinkedCluster): Partial<LinkedCluster> | undefined {
   const next = placingOf(p, known.clusterId);
   const isReweighed = next.weighing !== known.weighing;
@@ -62,7 +71,10 @@ function followKeys(p: Processing, known: LinkedCluster): Partial<LinkedCluster>
   return { ...next, ...BEGINNING, phase: 'COPYING', fromKey: -1, skippedKey: -1, formerRivals, isWidening };
 }
 
-/** Lists of different epochs can have the same version. */
+/**
+ * What decides which correlation keys a cluster serves. `placing` includes the epoch, because a failover of the list's home can repeat a
+ * version.
+ */
 function placingOf(p: Processing, clusterId: number): Pick<LinkedCluster, 'rivals' | 'placing' | 'weighing'> {
   const { list } = p.state.fleet;
   const entry = list?.hasPlaces === true ? entryOf(list, clusterId) : undefined;
@@ -134,7 +146,7 @@ function deleteCopy(p: Processing, key: number, { clusterId }: LinkedCluster): v
   if (value?.clusterId === clusterId) p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', key, value);
 }
 
-/** After a rollback an offered message that stays buffered is free at once, because the instance that it was offered to may be gone. */
+/** After a restore of either cluster, an offered message that is still buffered is freed at once, because its instance may be gone. */
 function deleteSubscription(p: Processing, key: number, { clusterId, pairing, isRolledBack }: LinkedCluster): void {
   const row = p.state.messageSubscriptions.get(key);
   if (row?.value.pairing !== pairing || clusterOfKey(row.value.subscriptionKey) !== clusterId) return;
@@ -147,7 +159,7 @@ function deleteDelivery(p: Processing, key: number, { clusterId, pairing }: Link
   if (value?.pairing === pairing && receiverOf(p, value) === clusterId) unpairDelivery(p, key, value);
 }
 
-/** Visits the keys behind a place while `visit` returns true. Returns the place that was reached; undefined at the end of the table. */
+/** Visits the keys behind a scan position while `visit` returns true. Returns the position reached; undefined at the end of the table. */
 function visitSlice(p: Processing, { table, paged }: SlicedRows, from: Place, visit: (key: number) => boolean): Place | undefined {
   let seen = 0;
   for (let { piece, afterKey } = from; piece < PIECES; piece++, afterKey = -1) {

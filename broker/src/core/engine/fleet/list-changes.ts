@@ -1,4 +1,10 @@
-/** The rules by which the home changes one cluster of the list. Each returns the entry afterwards, or why it cannot. */
+/**
+ * The rules for changing one cluster's entry in the list of a fleet. Each returns the new entry, or why it cannot change. The home is the
+ * one cluster of a fleet that takes deployments, fires timer start events and changes the list of clusters.
+ *
+ * The active clusters own the ids of jobs, instances and messages by hash. A cluster gets a new timeline when it is restored or its standby
+ * is promoted. Raising `joinedAt` makes it join anew, upon which the clusters open their message subscriptions in each other again.
+ */
 import { type FleetEntry, type FleetList, ownersOf } from '../../protocol/fleet-list.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import { formerOwnerOfAll } from '../../protocol/routing-key-owner.ts';
@@ -17,15 +23,15 @@ export const activated: EntryChange = (entry, { timeline }, list) => {
   if (entry.isForeign) return { ...entry, state: 'active' };
   if (entry.identity === '') return { ...entry, state: 'joining' };
   if (entry.state !== 'lost' && timeline === entry.timeline) return entry.state === 'draining' ? { ...entry, state: 'active' } : entry;
-  // Somebody must own the ids.
+  // The last owner is active at once, because some cluster must own the ids.
   const state = isLastOwner(entry, list) ? 'active' : 'joining';
-  // Its cut may lie before a change of the owners or the end of an id, so the cluster is asked about all ids until it has looked at its own.
+  // A restored cluster may have ids that it no longer owns or that had ended. So it is asked about all ids until it has scanned its own.
   return { ...entry, ...(timeline !== entry.timeline && formerOwnerOfAll(entry.id)), state, timeline, joinedAt: list.version + 1 };
 };
 
 /**
- * The entry of a promoted standby, which has lost nothing since the timeline `completeSince`. If it lacks something that the
- * others have seen, it gets a new pairing, so that all open their subscriptions anew.
+ * The entry of a promoted standby, which has lost nothing since the timeline `completeSince`. If it lacks something that the others have
+ * seen, it joins again, so that all clusters open their subscriptions anew.
  */
 export function relocated(entry: FleetEntry, asked: FleetEntry, list: FleetList, completeSince: number): FleetEntry | Rejection {
   const { identity, timeline, addresses } = asked;
@@ -42,7 +48,7 @@ export const lost: EntryChange = (entry, _asked, list) =>
 
 export const promoted: EntryChange = (entry) => (entry.state === 'joining' ? { ...entry, state: 'active' } : entry);
 
-/** Notes what a cluster says of itself. Identity and timeline are taken once. A higher `joinedAt` renews its pairings. */
+/** Notes what a cluster reports about itself. Identity and timeline are taken only once. A higher `joinedAt` makes it join anew. */
 export const updated: EntryChange = (entry, { identity, timeline, partitionCount, routedCount, joinedAt, hasArchive }, list) => {
   if (entry.identity === '') return { ...entry, identity, timeline, partitionCount, routedCount };
   if (entry.identity !== identity) return refused(entry, 'update', 'it has another identity');
@@ -50,7 +56,7 @@ export const updated: EntryChange = (entry, { identity, timeline, partitionCount
   return joinedAt > entry.joinedAt ? { ...entry, joinedAt: list.version + 1 } : { ...entry, partitionCount, routedCount };
 };
 
-/** Why a cluster cannot leave the list. Whoever asks has seen that it has nothing left. */
+/** Why a cluster cannot leave the list. The caller has already checked that the cluster has no work left. */
 export function refuseRemoval(entry: FleetEntry, list: FleetList): Rejection | undefined {
   const hasJoined = entry.isForeign || entry.identity !== '';
   if (entry.state === 'active' || (entry.state === 'joining' && hasJoined))

@@ -1,12 +1,13 @@
 /**
- * After a change of the routing, each partition sends the lasting requests, messages, reservations of ids, subscriptions and locks of all
- * correlation keys that have left it to the partitions that they belong to now. For its instances, see `stray-instances.ts`.
+ * Transfers rows between partitions after their number has changed. Each partition sends the remembered requests, messages, id
+ * reservations, subscriptions and start locks of all keys that are now hashed to another partition. Running instances stay, and send only a
+ * reservation of their business id (`runs/stray-instances.ts`). A `Place` is a position in the scan of these tables.
  *
- * 1. The partition offers no further messages for these keys, and waits until all earlier offers are answered.
- *    Then nothing changes the rows any more, except that messages expire. Offers that are held for another cluster move along.
- * 2. It sends them in slices. The next one follows when all receivers have acknowledged the last one. So a slice
- *    is a part of the state and need not be stored again.
- * 3. At the end it tells all partitions that they have everything. Then they decide about the keys.
+ * 1. The partition offers no further messages for these keys to subscriptions, and waits until all earlier offers are answered. Then
+ *    nothing changes the rows any more, except that messages expire. Offers that wait for a lost cluster to return move along.
+ * 2. It sends the rows in slices. The next slice follows when all receivers have acknowledged the last one. So a slice is only a range of
+ *    the state, and need not be stored separately.
+ * 3. At the end it tells all partitions that they have everything. From then on they decide about the keys.
  */
 
 import { partitionOfKey, wireKey } from '../../protocol/key.ts';
@@ -57,7 +58,7 @@ export function continueTransfer(p: Processing): void {
   sendSlice(p, value);
 }
 
-/** A partition has taken the last slice. After all have, the rows leave the state. */
+/** Notes that a partition has acknowledged the current slice. After all have, its rows leave the state. */
 export function sliceTaken(p: Processing, slice: Slice, partitionId: number): void {
   const partitions = slice.partitions.filter((id) => id !== partitionId);
   p.emit('MESSAGE_TRANSFER', 'ACKNOWLEDGED', -1, { ...slice, partitions });
@@ -73,7 +74,7 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   const known = p.state.messageTransfers.takenFrom(partitionId);
   if (number <= (known?.number ?? 0)) return;
   const keyOffset = known?.keyOffset ?? p.state.partition.lastKey;
-  // The key of this record keeps all keys free that the rows of the other partition get.
+  // Arriving rows get their old key plus an offset. The key of this record reserves that whole range.
   const highest = known === undefined ? keyOffset + lastKey : -1;
   p.emit('MESSAGE_TRANSFER', 'TAKEN', highest, { partitionId, partitionCount, number, lastKey, isLast });
   for (const { key, value } of content.requests) p.emit('LASTING_REQUEST', 'REMEMBERED', keyOffset + key, { answer: value });
@@ -190,7 +191,7 @@ function add(
     messages.push({ key, value: valueTypes.MESSAGE.codec.complete({ ...message.value, processIds: message.processIds, requestId: '' }) });
   if (row !== undefined) {
     const hasHeldOffer = movesWithOffer(p, row);
-    // What a pairing that is over has acknowledged says nothing about the next one.
+    // For a cluster that has left the fleet, old acknowledgements say nothing about the time after its return, so they are not sent.
     const rest = hasHeldOffer
       ? { firstUnacknowledged: -1 }
       : { variables: '{}', firstUnacknowledged: Math.max(0, row.value.firstUnacknowledged) };
@@ -206,12 +207,12 @@ function lockAt(p: Processing, key: number): Value<'MESSAGE_START_LOCK'> {
   return { processInstanceKey, tenantId, bpmnProcessId, correlationKey };
 }
 
-/** Removes the row at a place, which another partition has. The lock of an instance stays with it, too. */
+/** Removes a row that another partition has taken. The start lock of an instance that runs here stays here, too. */
 function remove(p: Processing, { table, key }: Place): void {
   const subscription = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
   if (table === STAGES.requests) p.emit('LASTING_REQUEST', 'FORGOTTEN', -1, { keys: [key] });
   if (table === STAGES.messages) expireMessage(p, key);
-  // It is not settled, because it has not ended.
+  // The subscription has only moved, so -1 keeps it from being remembered as closed.
   if (subscription !== undefined) p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...subscription.value, firstUnacknowledged: -1 });
   if (table === STAGES.locks && p.state.messageStarts.locks.get(key)?.processInstanceKey !== undefined)
     p.emit('MESSAGE_START_LOCK', 'LEFT', key, lockAt(p, key));

@@ -1,4 +1,10 @@
-/** What the report of a cluster says about the messages, signals and routing keys of one partition. It only reads the state. */
+/**
+ * One partition's share of the report that a cluster gives to its fleet: what it still has of messages, deliveries and ids. From this the
+ * fleet learns when a cluster may be removed, and which former owners proxies must still ask about an id. It only reads the state.
+ *
+ * A routing key (a business id, correlation key or request id) is hashed to one cluster of the fleet, its owner. An era is a period in
+ * which no owner changes.
+ */
 import { entryOf, type FleetList, isNewerList } from '../../protocol/fleet-list.ts';
 import { isPlaced, type PlaceFindings } from '../../protocol/message-places.ts';
 import type { EngineConfig } from '../processing/processing.ts';
@@ -7,7 +13,7 @@ import { clusterIdOf } from '../routing/membership.ts';
 import type { State } from '../state/state.ts';
 import { type RoutingKeySearch, searchRoutingKeysOfOthers, searchStrays } from './foreign-routing-keys.ts';
 
-/** A broker of an earlier release reports no findings about places. */
+/** The findings about strays, correlation keys with messages in a cluster that no longer serves them, are absent in earlier releases. */
 export interface MessagesReport extends Partial<PlaceFindings> {
   /** Messages whose time to live has not ended, and reservations of ids. */
   readonly bufferedMessages: number;
@@ -60,7 +66,7 @@ export class MessagesLeft {
     };
   }
 
-  /** Messages and locks may move to a partition that has finished its search. */
+  /** Whether the number of partitions is changing. No scan counts then, because rows may move to a partition that has finished its own. */
   get #isMoving(): boolean {
     const routing = this.#state.routing.row;
     return routing !== undefined && routing.previousCount !== routing.partitionCount;

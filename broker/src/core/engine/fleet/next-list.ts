@@ -1,10 +1,16 @@
-/** What follows from a change of the list for the owners of routing keys and the places of messages. */
+/**
+ * Derives, for a changed list of a fleet's clusters, who owns which ids and where messages go. A routing key (a business id, correlation
+ * key or request id) is hashed to one cluster of the fleet, its owner. Weights skew that hash. The places of a correlation key are the
+ * clusters in which its messages and subscriptions meet: the key's owner and its deputies.
+ */
 import { entryOf, type FleetList } from '../../protocol/fleet-list.ts';
 import { withPlaces } from '../../protocol/message-places.ts';
 import { formerOwnerOfAll, withEra } from '../../protocol/routing-key-owner.ts';
 import { DEFAULT_WEIGHT, weightOf } from '../../protocol/weighted-scores.ts';
 
-/** Completes the list `after` a change, which has its version. Without places, a cluster may be unable to read weights. */
+/**
+ * Completes the list `after` a change, whose version is set already. A fleet without places drops weights, as old builds cannot read them.
+ */
 export function following(before: FleetList, after: FleetList): FleetList {
   if (after.hasPlaces) return withPlaces(before, withEra(before, after));
   const even = withEra(before, { ...after, ownerWeights: [], nextWeights: [] });
@@ -13,8 +19,8 @@ export function following(before: FleetList, after: FleetList): FleetList {
 }
 
 /**
- * Lets the owners follow the weights of the entries. Only an operator's command with a weight begins that, never an upgrade,
- * because proxies of earlier releases cannot follow.
+ * Makes the weights of the entries the next ones by which owners are chosen. Only an operator's command with a weight does that, never an
+ * upgrade, because proxies of earlier releases do not know weights.
  */
 export function withNextWeights(list: FleetList): FleetList {
   if (!list.hasPlaces) return list;

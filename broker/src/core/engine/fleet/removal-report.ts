@@ -1,4 +1,7 @@
-/** What the state of a partition says about a removal of partitions. It travels between brokers as JSON. */
+/**
+ * Reports how far a partition is with a removal of partitions from its cluster: what it still holds, and what is under way. Partition 1
+ * takes the next step of the removal when all reports allow it. A report travels between brokers as JSON.
+ */
 import { PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey } from '../../protocol/key.ts';
 import type { OpenRemoval } from '../state/partition-removal.ts';
 import type { State } from '../state/state.ts';
@@ -37,7 +40,7 @@ export function instanceCount({ definitions, elements }: State): number {
   return instances;
 }
 
-/** `partition`: its number in keys. */
+/** `partition`: the number that this partition has in keys, which includes its cluster's id. */
 export function removalReport(state: State, partition: number): RemovalReport {
   const { open } = state.removal;
   return {

@@ -1,4 +1,7 @@
-/** What one partition adds to the report of its cluster. It only reads the state, and travels between brokers as JSON. */
+/**
+ * What one partition adds to the status report of its cluster, which the proxies and other clusters of a fleet poll. It only reads the
+ * state, and travels between brokers as JSON.
+ */
 
 import type { Value } from '../../protocol/value-types.ts';
 import { definitionKeys, definitionsDigest } from '../bpmn/deployment/stored-deployments.ts';
@@ -13,12 +16,12 @@ import { type Arrival, arrivalsOf, releasedMovesOf } from './move/released.ts';
 import { instanceCount } from './removal-report.ts';
 import { type StartEvent, startEventsOf } from './start-events.ts';
 
-/** So often does each proxy read the report of each cluster, in milliseconds. */
+/** How often each proxy reads the report of each cluster, in milliseconds. */
 export const REPORT_INTERVAL_MS = 1_000;
 /** Most schedules that a report names. Clusters ask each other every second. */
 export const SCHEDULE_NAMES_MAX = 20;
 
-/** See `Definition` in `link.proto`. */
+/** A deployed process, decision graph, form or resource, by which clusters compare their deployments (`Definition` in `link.proto`). */
 interface Definition {
   readonly key: number;
   readonly name: string;
@@ -37,9 +40,9 @@ export interface ReportDetails {
 export interface PartitionReport extends MessagesReport {
   readonly fleet: Value<'FLEET'> | undefined;
   readonly level: number;
-  /** False while the log has not named its level. */
+  /** False while the log has not set the partition's feature level. */
   readonly isUsed: boolean;
-  /** That of the cluster, if this is the deployment partition. */
+  /** Identifies the cluster's last restore, or is 0 without one. Meaningful only on the deployment partition (partition 1). */
   readonly timeline: number;
   /** Whether it waits for `admin resume` after a restore. */
   readonly isPaused: boolean;
@@ -57,11 +60,11 @@ export interface PartitionReport extends MessagesReport {
   readonly arrivals?: readonly Arrival[];
   readonly scheduleCount?: number;
   readonly scheduleNames?: readonly string[];
-  /** 0 unless one is of format 2027. Others may be dropped, as in earlier releases. */
+  /** The number of failed runs; 0 if all are of the old format 0, which may be dropped with their cluster. */
   readonly failedRuns?: number;
 }
 
-/** Each goes on with its search from one report to the next. */
+/** One scan for each engine's state, because a scan continues from one report to the next. */
 const searches = new WeakMap<State, MessagesLeft>();
 
 /** `nowMs`: milliseconds since 1970. */

@@ -1,4 +1,8 @@
-/** How far the timer start events of the home are. The other clusters keep a copy, with which a forced home goes on. */
+/**
+ * The schedule of a fleet: the next due date of each timer start event. The home is the one cluster of a fleet that takes deployments,
+ * fires timer start events and changes the list of clusters. The other clusters keep a copy of its schedule, so that one of them can
+ * continue the timers if the home is lost.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import type { StartTimer } from '../bpmn/lifecycle/start-schedule.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -15,7 +19,7 @@ export function latestProcesses({ definitions }: State): readonly ProcessRow[] {
     .map(([, row]) => row);
 }
 
-/** That of the home, from the state of its deployment partition. */
+/** The home's present schedule, from the state of its partition 1. */
 export function scheduleOf(state: State): Schedule {
   return latestProcesses(state).map(({ value: { processDefinitionKey } }) => ({
     processDefinitionKey,
@@ -26,7 +30,7 @@ export function scheduleOf(state: State): Schedule {
   }));
 }
 
-/** Has the versions of all schedules, and each timer at its latest date. One that has ended in any of them has ended. */
+/** Merges schedules: all their process versions, each timer at its latest date. A timer that has ended in any of them has ended. */
 export function furthestOf(...schedules: readonly Schedule[]): Schedule {
   const furthest = new Map<number, Schedule[number]['timers']>();
   for (const { processDefinitionKey, timers } of schedules.flat()) {

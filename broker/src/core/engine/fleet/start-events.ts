@@ -1,4 +1,4 @@
-/** The messages and signals that start a process. A proxy does not copy them to foreign clusters. */
+/** Lists the messages and signals that start a process, for a fleet's proxy. It does not copy those to foreign (Zeebe) clusters. */
 import type { State } from '../state/state.ts';
 
 export interface StartEvent {

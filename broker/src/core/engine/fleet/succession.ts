@@ -1,4 +1,10 @@
-/** What goes from one home to the next: the timer start events, and the version numbers that must not be used again. */
+/**
+ * Passes the role of home from one cluster to another. The home is the one cluster of a fleet that takes deployments, fires timer start
+ * events and changes the list of clusters.
+ *
+ * The succession is what the next home needs: the open timer start events, and the highest numbers of deleted process versions, which must
+ * not be used again. If the former home was lost, the new one has only its own copy of the timers' due dates.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import { continueTimer, openTimer } from '../bpmn/lifecycle/process-definition.ts';
 import { formerTimers, startTimerKeys } from '../bpmn/lifecycle/start-schedule.ts';
@@ -9,10 +15,7 @@ import { keptTimers, latestProcesses, timerEventsOf } from './schedule-copy.ts';
 
 type Succession = Value<'FLEET'>['succession'];
 
-/**
- * A home that has no copy of a timer cannot know whether it has fired. It takes a date that is older than this for one that has.
- * Milliseconds.
- */
+/** A new home without a copy of a timer cannot know whether it has fired. A date older than this is assumed to have fired. Milliseconds. */
 const MISSED_DATE_MS_MAX = 24 * 3_600_000;
 
 const idName = tenantNames();
@@ -35,7 +38,7 @@ export function giveUpHome(p: Processing): Omit<Succession, 'firstKey'> {
   return { hasTimers: true, timers, deletedVersions };
 }
 
-/** Opens the timer start events of a cluster that becomes the home. Returns the succession without what is used up. */
+/** Opens the timer start events of a cluster that becomes the home. Returns the succession with its timers and versions cleared. */
 export function takeHome(p: Processing, { firstKey, hasTimers, timers }: Succession): Succession {
   const { definitions } = p.state;
   for (const timer of timers) {
@@ -46,7 +49,7 @@ export function takeHome(p: Processing, { firstKey, hasTimers, timers }: Success
   return { firstKey, hasTimers: false, timers: [], deletedVersions: [] };
 }
 
-/** Opens the timer start events of a process where the copy of the former home's schedule has them. */
+/** Opens the timer start events of a process at the due dates that this cluster has copied from the former home. */
 function resumeTimers(p: Processing, row: ProcessRow): void {
   const events = timerEventsOf(p, row.value.processDefinitionKey);
   if (events.length === 0) return;

@@ -1,6 +1,10 @@
 /**
- * An offer that has no answer when a cluster is declared lost or restored may have been taken or not. It is held, so that no other
- * instance gets the message. If the element subscribes again after the cluster's return, it still waits, and gets the offer.
+ * Handles message offers to another cluster of the fleet that was declared lost or was restored before it answered. The partition of a
+ * message offers it to a subscription, and the partition of the waiting element takes or rejects it. Such an offer may have been taken or
+ * not. So it is held: no other instance gets the message. If the element subscribes again after its cluster has returned, it evidently
+ * still waits, and gets the offer.
+ *
+ * A pairing is an unbroken period in which two clusters are both members of the fleet. A loss or a restore ends it.
  */
 import { entryOf } from '../../protocol/fleet-list.ts';
 import { clusterOfKey, counterOfKey } from '../../protocol/key.ts';
@@ -15,7 +19,7 @@ import { timeLeft } from '../state/messages.ts';
 
 /** Longest time in which a cluster that is back opens its subscriptions, in milliseconds. */
 export const RESUBSCRIBE_MS_MAX = 300_000;
-/** The same for one that answers all the time. */
+/** The same for a cluster that was restored or promoted and has been reachable since. */
 const REOPEN_MS = 10_000;
 
 /** Milliseconds that an offered message stays in the buffer. */
@@ -36,7 +40,7 @@ export function outlivesPromotion(p: Processing, row: MessageSubscriptionRow): b
   return timeLeftOf(p, row) > REOPEN_MS;
 }
 
-/** Whether a subscription has outlived all other rows of its pairing. */
+/** Whether a subscription is held: its pairing is over, and all other rows of that pairing are deleted. */
 export function isHeld(p: Processing, { value: { subscriptionKey, pairing } }: MessageSubscriptionRow): boolean {
   return isPairingOver(p, subscriptionKey, pairing) && p.state.linkedClusters.get(clusterOfKey(subscriptionKey))?.pairing !== pairing;
 }
@@ -46,7 +50,7 @@ export function dropSubscription(p: Processing, key: number, { value }: MessageS
   p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...value, variables: '{}', firstUnacknowledged: -1 });
 }
 
-/** Deletes it, and frees an offered message. */
+/** Deletes a subscription, and frees its offered message for other subscriptions. */
 export function releaseSubscription(p: Processing, key: number, row: MessageSubscriptionRow): void {
   dropSubscription(p, key, row);
   if (row.state === 'CORRELATING') rejectOffer(p, row);
@@ -73,8 +77,8 @@ function passOffer(p: Processing, key: number, row: MessageSubscriptionRow, newK
 }
 
 /**
- * A new pairing makes the target of a move subscribe anew, and the source then closes its former address. An offer that has waited
- * there goes to the new subscription, if its message is no longer buffered. Returns whether it did.
+ * After a new pairing, an instance that has moved subscribes anew from its target, and the source closes its former address. An offer that
+ * has waited at that address goes to the new subscription, if its message is no longer buffered. Returns whether it did.
  */
 export function passToSuccessor(p: Processing, closed: MessageSubscriptionRow): boolean {
   const { linkedClusters, messageSubscriptions } = p.state;
@@ -90,7 +94,9 @@ function offerAgain(p: Processing, row: MessageSubscriptionRow, newKey: number, 
   sendOffer(p, newKey);
 }
 
-/** The rule of {@link heldForMoved} for an element that has subscribed before the offer's cluster was back. Returns whether there is one. */
+/**
+ * Like {@link heldForMoved}, for a moved element that subscribed before the offer's cluster returned. Returns whether one got the offer.
+ */
 function passToMoved(p: Processing, key: number, row: MessageSubscriptionRow): boolean {
   const { tenantId, messageName, correlationKey, bpmnProcessId } = row.value;
   const newKey = p.state.messageSubscriptions.firstFree(tenantId, messageName, correlationKey, bpmnProcessId);
@@ -102,8 +108,8 @@ function passToMoved(p: Processing, key: number, row: MessageSubscriptionRow): b
 }
 
 /**
- * An element that has moved meanwhile has other keys, and names only those before its last move. So it gets an offer that is held for
- * any element of its process, once that one's cluster is back.
+ * An element that has moved meanwhile has new keys, and names only those before its last move, so it cannot be matched exactly. It gets an
+ * offer that is held for any element of its process, once that element's cluster is back.
  */
 function heldForMoved(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): readonly number[] {
   if (request.formerKey < 0n) return [];
@@ -117,8 +123,10 @@ function heldForMoved(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): re
 }
 
 /**
- * An instance that repeats the work of the lost seconds waits in a new element. An element from before the cut that has not
- * subscribed again may have taken its offer. A timeline and its keys begin at the same number, unless the clock of the restore was behind.
+ * After a restore, an instance repeats the work of the lost period, and so waits in a new element instance. That gets the offers that were
+ * held for the instance's lost elements, which have keys from `formerElementKey` up to the new timeline's first key. An element from before
+ * the restored point does not count, because it may have taken its offer. The timeline's number stands for its first key, which holds
+ * unless the clock of the restore was behind.
  */
 function heldForLostWait(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): readonly number[] {
   const { fleet, messageSubscriptions } = p.state;
@@ -132,9 +140,9 @@ function heldForLostWait(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>):
 }
 
 /**
- * Takes the place of a repeat. A held offer delays a drain while its message lives and its cluster is lost. When the cluster is back,
- * a drain waits for an offer whose message the new subscription would not find in the buffer. One that is on its way to another
- * partition is not released, because its message may be there already.
+ * Runs in place of repeating a held offer, and decides whether to keep holding it. While its cluster is lost, the offer delays a drain of
+ * this cluster as long as its message lives. When the cluster is back, a drain waits only if the new subscription would not find the
+ * message in the buffer. An offer on its way to another partition is not released, because its message may be there already.
  */
 export function reviewHeldOffer(p: Processing, key: number, row: MessageSubscriptionRow): void {
   const isBack = pairingWith(p, clusterOfKey(row.value.subscriptionKey)) > 0;

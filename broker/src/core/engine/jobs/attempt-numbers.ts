@@ -1,4 +1,4 @@
-/** The number of a job's attempt, and the wait that its stored backoff puts between two of them. */
+/** Counts the attempts of a job, and computes the exponential backoff between them. A run is an enqueued job with its process instance. */
 
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -6,23 +6,23 @@ import type { JobRow } from '../state/jobs.ts';
 
 type Job = Value<'JOB'>;
 
-/** A wait differs from the doubled one by at most this part of it, so that jobs which failed together do not return together. */
+/** A wait differs from the exponential value by at most this fraction, so that jobs which failed together do not return together. */
 const JITTER = 0.25;
 
 /** The attempt from which a report or a result comes. A job that waits after a lost lease has the number of its next one. */
 export function lastAttempt({ state, value, givenBack }: JobRow): number {
   if (state === 'ACTIVATED') return value.attempt;
-  // The deadline of a lost lease stays until the job is postponed. A give-back shows that the next attempt has begun.
+  // A lost lease leaves its deadline in the job until that is postponed; then `lostLeases` tells, unless a later attempt gave it back.
   const isSuspect = value.lostLeases > 0 && givenBack === undefined;
   return value.deadline >= 0 || isSuspect ? Math.max(1, value.attempt - 1) : value.attempt;
 }
 
-/** The retries of a job, the running attempt included. A run gets all its attempts again when that one has made progress. */
+/** The retries of a job, including the running attempt. A run gets all its attempts again if that attempt has recorded a new step. */
 export function renewedRetries({ retries, attempt, run }: Job): number {
   return attempt > 1 && run.renewedIn === attempt ? Math.max(retries, run.attempts) : retries;
 }
 
-/** All attempts of a run. One from before feature level 4 knows only those that it has used and has left. */
+/** The total attempts of a run. One from before feature level 4 has not stored that, so it is computed from those used and left. */
 export function allAttempts({ enqueuedAt, run, retries, attempt }: Job): number {
   return enqueuedAt < 0 ? Math.max(1, retries + attempt - 1) : run.attempts;
 }

@@ -11,8 +11,8 @@ import { INPUTS_HEADER } from './job-headers.ts';
 type Job = Value<'JOB'>;
 
 /**
- * Adds the header to the job of an element. The HTTP worker can serve any job type, so a task that sees a `url` counts, too,
- * if its worker is one with fenced attempts. Those of Zeebe get the headers that they expect.
+ * Adds the header to the job of an element. The HTTP worker can serve any job type, so a task with a visible `url` variable gets it too, if
+ * its worker is one of Millrace's SDKs (`isFenced`). Zeebe's workers get only the headers that they expect.
  */
 export function withInputs(headers: Job['customHeaders'], p: Processing, job: Job, isFenced: boolean): Job['customHeaders'] {
   const { variables } = p.state;
@@ -30,7 +30,7 @@ function seesUrl({ state: { elements, variables } }: Processing, job: Job): bool
 }
 
 function sourceOf({ source, variable }: Mapping): string {
-  // No expression says what `millrace:source` gives, so the worker gets an empty one.
+  // A `millrace:source` mapping has no expression, so the worker gets an empty one.
   if (variable !== undefined) return '=';
   return source.kind === 'feel' ? `=${source.expression.text}` : source.text;
 }

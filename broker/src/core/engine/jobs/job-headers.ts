@@ -1,4 +1,7 @@
-/** The headers in which the broker tells a worker about its job: docs/reference/worker-protocol.md. */
+/**
+ * The headers in which the broker tells a worker about its job: attempt, backoff, and the journal of the handler's durable steps.
+ * docs/reference/worker-protocol.md specifies them.
+ */
 
 import { HTTP_JOB_TYPE } from '../../model/bpmn/secret-references.ts';
 import type { Mapping } from '../../model/executable.ts';
@@ -29,7 +32,10 @@ const OWN_HEADERS: readonly string[] = [
 /** The quotes, the colon and the comma around a header in JSON. */
 const HEADER_OVERHEAD_BYTES = 6;
 
-/** The headers that a worker with fenced attempts gets. Only the answer has them, and only those that differ from their default. */
+/**
+ * The headers for a worker with fenced attempts, one that sends lease tokens as Millrace's SDKs do. They are only in the answer, not in the
+ * log, and defaults are left out. `servesEdition`: the worker has announced a journal format.
+ */
 export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>, servesEdition: boolean): Headers {
   let headers = job.customHeaders;
   if (servesEdition && job.wasCutOff) headers = { ...headers, [INTERRUPTED_HEADER]: 'true' };
@@ -39,15 +45,17 @@ export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>, ser
   return withJournal(headers, job, journal);
 }
 
-/** Each lease token can write the journal, so its holder must get it. Otherwise finished steps would run again. */
+/**
+ * Adds the journal. Any holder of a lease token can write the journal, so it must get it, too. Otherwise finished steps would run again.
+ */
 export function withJournal(headers: Headers, job: Job, journal: ReturnType<Journals['of']>): Headers {
-  // Open entries count, too: a codec must not begin to seal the names of a journal that has plain ones.
+  // Open entries count, too: a payload codec must not begin to encrypt step names in a journal that has plain ones.
   if (!journal.hasBegun && job.parkDelayMs <= 0) return headers;
   const open = openEntriesOf(journal).filter(({ kind }) => kind === 'CALL' || journal.edition > 0);
   return { ...headers, [JOURNAL_HEADER]: journalHeader(journal.settledAfter(0), job.parkDelayMs, open, formatOf(journal)) };
 }
 
-/** Most enqueued jobs have no other header, and the backoff of the job before them. They share one object. */
+/** A cache. Most enqueued jobs have no other header and the same backoff as the previous job, so they share one object. */
 let lastBackoff: { readonly fromMs: number; readonly toMs: number; readonly headers: Headers } | undefined;
 
 function withBackoff(headers: Headers, { backoffFromMs: fromMs, backoffToMs: toMs }: Job): Headers {

@@ -36,11 +36,11 @@ export interface JobPlan {
   readonly retries: number;
   readonly priority: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Without one, each failure names its own wait. */
+  /** Without a stored backoff, each failure command names its own wait. */
   readonly backoff?: StoredBackoff | undefined;
   /** Milliseconds until workers get the job. Only of enqueued jobs. */
   readonly delayMs?: number;
-  /** It waits for the end of another run. */
+  /** The job waits until an earlier enqueued job with its id or sequence has ended. */
   readonly isBlocked?: boolean;
 }
 
@@ -105,14 +105,17 @@ export function newJob(
 
 let lastSalt: { readonly randomBytes: Uint8Array | undefined; readonly salt: number } = { randomBytes: undefined, salt: 0 };
 
-/** Keys tell the jobs of a batch of commands apart, so one draw serves them all. No command has the position 0. */
+/**
+ * The random part of a job's id. Keys already tell apart the jobs of one batch of commands, so one number serves the whole batch. It is
+ * drawn for position 0, which no command has.
+ */
 function saltOf(randomBytes: Uint8Array | undefined): number {
   if (randomBytes !== lastSalt.randomBytes)
     lastSalt = { randomBytes, salt: randomBytes === undefined ? 0 : Math.floor(randomNumbersOf(0, randomBytes)() * JOB_ID_SALTS) };
   return lastSalt.salt;
 }
 
-/** The job for the event that ends it. That of a run gets its whole id as a header, which the history keeps for a retry. */
+/** The value for the event that ends a job. An enqueued job gets its idempotency key as a header, so the history has it for a retry. */
 export function endedJob(p: Processing, key: number, value: Value<'JOB'>): Value<'JOB'> {
   if (value.enqueuedAt < 0 || value.idSalt === 0) return value;
   return { ...value, customHeaders: { [JOB_ID_HEADER]: jobIdOf(p.config.partition, key, value) }, idSalt: 0 };

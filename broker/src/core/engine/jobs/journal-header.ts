@@ -1,4 +1,8 @@
-/** A journal as a worker gets it with its job: `JournalState` of journal.proto, in base64. */
+/**
+ * Encodes a job's journal for the header in which a worker gets it: `JournalState` of journal.proto, in base64. A journal records the
+ * steps, sleeps, waits and calls of a job's handler as entries, so that a replay gets their results again. Settled entries have a result,
+ * and open ones do not yet.
+ */
 import { ByteWriter } from '../../protocol/bytes.ts';
 import { ENTRY_KINDS, isUndoable } from '../../protocol/values/journal.ts';
 import type { Entry, Journals } from '../state/journals.ts';
@@ -39,12 +43,15 @@ export function journalHeader(settled: readonly Entry[], parkDelayMs: number, op
   return stateOut.view(0, stateOut.length).toBase64();
 }
 
-/** Settled entries without a format say that the journal has format 0. Open ones do not, because a worker gets only some of them. */
+/**
+ * The format to send, if any. A worker infers the old format 0 from settled entries without a format. It cannot infer that from open ones,
+ * because it gets only some of them, so 0 is sent then.
+ */
 export function formatOf({ edition, settledCount, openCount }: ReturnType<Journals['of']>): number | undefined {
   return edition > 0 || (settledCount === 0 && openCount > 0) ? edition : undefined;
 }
 
-/** A fan-out that lacks inputs is left out, so that the worker sends it again. */
+/** The open entries. A fan-out (one call with many inputs) that lacks inputs is left out, so that the worker sends it again. */
 export function openEntriesOf(journal: ReturnType<Journals['of']>): Entry[] {
   return journal.open().flatMap(([, entry]) => (journal.fanOuts.lacksInputs(entry) ? [] : entry));
 }

@@ -1,6 +1,7 @@
 /**
- * Lease tokens name one activation of a job, so that a worker whose job was given to another cannot report on it. There are two
- * kinds: those of Zeebe's `withLease`, and those of fenced attempts (docs/reference/worker-protocol.md).
+ * Lease tokens name one activation of a job, so that a worker whose job was given to another cannot report on it. There are two kinds:
+ * those of Zeebe's `withLease`, and those of fenced attempts, which Millrace's SDKs use, and which allow only one outcome for each attempt
+ * (docs/reference/lease-tokens.md).
  */
 
 import { wireKey } from '../../protocol/key.ts';
@@ -11,14 +12,14 @@ import type { Processing } from '../processing/processing.ts';
 /** Commands that need the token of a leased job. Updates need none, because operators give them, too. */
 const OUTCOMES: ReadonlySet<string> = new Set(['COMPLETE', 'FAIL', 'THROW_ERROR']);
 
-/** These begin the tokens of jobs whose outcomes may come without them. No other token has a dot. */
+/** Prefixes of the tokens whose jobs also accept an outcome without a token. No other token has a dot. */
 const OPTIONAL = 'o.';
 const FENCED = 'f.';
 
 /** What the tokens of one activation begin with; empty without any. It is random, because keys repeat after a restore. */
 export function leasePrefix(p: Processing, { value }: RecordOf<'JOB_BATCH'>, jobCount: number): string {
   if (value.withLease) return `${value.isTokenOptional ? OPTIONAL : ''}${randomText(p)}${randomText(p)}`;
-  // Such a token only has to differ from the earlier ones of its jobs, and travels with each of them.
+  // A fenced token is shorter: it need only differ from its job's earlier ones, and is sent with every job.
   return value.lostLeasesMax >= 0 && jobCount > 0 ? FENCED + randomText(p) : '';
 }
 

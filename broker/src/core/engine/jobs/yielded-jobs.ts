@@ -1,12 +1,12 @@
-/** Keeps a job that workers give back again and again from holding up the others. */
+/** Keeps a job that workers give back again and again (return without using an attempt, as in a drain) from holding up the others. */
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { announceJob } from './jobs.ts';
 
-/** So often a job keeps its place. In a rolling restart, the worker that gets it from a drain may be the next to drain. */
+/** How many give-backs a job keeps its place in the queue. In a rolling restart, the next worker to get it may be the next to drain. */
 const KEEPS_PLACE_MAX = 2;
-/** So often it is offered again at once. Then it pauses, which lets lower priorities run and slows the loop down. */
+/** Up to so many give-backs, it is offered again at once. Then it pauses, which lets lower priorities run and slows the loop down. */
 const AT_ONCE_MAX = 7;
 /** The first pause, which doubles up to the longest, in milliseconds. */
 const PAUSE_MS_MIN = 125;
@@ -17,7 +17,10 @@ export function keepsComingBack({ givenBack }: JobRow): boolean {
   return (givenBack?.count ?? 0) > KEEPS_PLACE_MAX;
 }
 
-/** Must be called while the job is still leased: a queue reads the place when the job enters it. Returns the new count. */
+/**
+ * Counts a give-back, and returns the new count. Must be called while the job is still leased, because the queue reads the job's position
+ * when the job enters it.
+ */
 export function countGiveBack(p: Processing, jobKey: number, { givenBack, value }: JobRow): number {
   const count = (givenBack?.count ?? 0) + 1;
   const { processInstanceKey, tenantId } = value;

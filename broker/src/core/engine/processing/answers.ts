@@ -15,8 +15,9 @@ export function refuseChangedRepeat(p: Processing, command: RequestRecord): Reje
 }
 
 /**
- * Compares two digests of inputs. A value that only one of the calls has sealed or offloaded may be the same, so such inputs are not
- * compared. `effect` says what the first call has done.
+ * Refuses a repeated request whose input has another digest than the first one's. The part before the colon says which values a payload
+ * codec has encrypted or offloaded. If that differs, the inputs may still be equal, so they are not compared. `effect` says what the first
+ * call has done.
  */
 export function refuseOtherInput(first: string | undefined, later: string, effect = 'was first used'): Rejection | undefined {
   if (!first || first === later || first.split(':')[0] !== later.split(':')[0]) return undefined;

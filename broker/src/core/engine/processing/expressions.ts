@@ -129,7 +129,7 @@ interface CachedList {
   readonly list: readonly FeelValue[];
 }
 
-/** Scopes for which the list of an expression is kept. Beyond that the oldest one is removed. */
+/** Most scopes for which the list of an expression is cached. Beyond that the oldest one is removed. */
 const KEPT_LISTS_MAX = 100;
 const cachedLists = new WeakMap<Expression, Map<number, CachedList>>();
 

@@ -1,4 +1,4 @@
-/** The result of an instance. That of a job is what its handler returned, so it is not merged with the input. */
+/** The result of a process instance: all its variables, or for an enqueued job only what the handler returned, without the input. */
 import { documentOfVariables } from '../../protocol/document.ts';
 import { isJobDefinition, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
 import type { ElementContext } from '../processing/element-context.ts';

@@ -1,4 +1,8 @@
-/** Loops with `millrace:isolatePasses`: each pass has its own copy of what is written in it. */
+/**
+ * Variable isolation for multi-instance loops with `millrace:isolatePasses`. A pass is one child instance of the loop, and the body is the
+ * scope around all passes. Each pass has its own copy of what is written in it, except for the names that the loop declares as shared. In a
+ * loop with write-through, a write to a variable that is used outside the loop goes to the outer scopes as well.
+ */
 import type { MultiInstance } from '../../model/executable.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { Processing } from './processing.ts';
@@ -7,7 +11,7 @@ function loopOf(p: Processing, { processDefinitionKey, elementId }: ElementInsta
   return p.models.element(processDefinitionKey, elementId).loop;
 }
 
-/** The names that a pass lets out; undefined if the scope is no isolated pass. */
+/** The names that a pass shares with the scopes around it; undefined if the scope is no isolated pass. */
 export function sharedByPass(p: Processing, scope: ElementInstanceRow): ReadonlySet<string> | undefined {
   return scope.loopCounter > 0 && scope.elementType === 'SUB_PROCESS' ? loopOf(p, scope)?.shared : undefined;
 }
@@ -19,13 +23,15 @@ export function writesThrough(p: Processing, pass: ElementInstanceRow, name: str
   return rule.readAround.some((names) => names.has(name)) || valueAround(p, pass, name) !== undefined;
 }
 
-/** The value that the other passes must go on seeing when one writes through; undefined if there are none, or the body has it. */
+/**
+ * The old value that the other passes must keep seeing when one writes through. Undefined if the loop is sequential, or the body has it.
+ */
 export function valueToPreserve(p: Processing, pass: ElementInstanceRow, name: string): string | undefined {
   if (loopOf(p, pass)?.sequential || p.state.variables.get(pass.flowScopeKey, name) !== undefined) return undefined;
   return valueAround(p, pass, name) ?? 'null';
 }
 
-/** Whether a scope is a body that holds such values, which no write may change. */
+/** Whether a scope is a body that holds such preserved values, which no write may change. */
 export function preservesValues(p: Processing, scope: ElementInstanceRow): boolean {
   return scope.elementType === 'MULTI_INSTANCE_BODY' && loopOf(p, scope)?.writeThrough !== undefined;
 }

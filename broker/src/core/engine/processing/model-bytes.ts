@@ -1,6 +1,6 @@
 /** Estimates the heap of an executable model from its XML. */
 
-/** The model's names are slices of the text, which keep all of it. */
+/** The strings of a model are slices of the XML text, so they keep the whole text in memory. */
 const BYTES_PER_CHARACTER = 3;
 /** A parsed expression is far larger than its source. */
 const BYTES_PER_EXPRESSION_CHARACTER = 50;

@@ -1,15 +1,15 @@
 /**
- * The values of variables for expressions. A parsed value takes several times the memory of its text, and most are read in one
- * step only. So it stays with its row only from the second step that reads it.
+ * A cache of variable values that were parsed for FEEL expressions. A parsed value takes several times the memory of its JSON text, and
+ * most are read in one engine step only. So a value stays cached with its row only once a second step reads it.
  */
 import { fromVariable } from '../../feel/json.ts';
 import type { FeelValue } from '../../feel/value.ts';
 import type { VariableRow } from '../state/variables.ts';
 
-/** To read a shorter JSON text again costs less than an entry of a weak map costs the garbage collector. UTF-16 units. */
+/** Shorter JSON texts are not cached: parsing them again costs less than a WeakMap entry costs the garbage collector. UTF-16 units. */
 const KEPT_LENGTH_MIN = 128;
 
-/** Undefined: one step has read the row. */
+/** An undefined value means that one step has read the row so far. */
 const kept = new WeakMap<VariableRow, FeelValue | undefined>();
 let last: { readonly step: object; readonly values: Map<VariableRow, FeelValue> } | undefined;
 

@@ -21,7 +21,7 @@ export interface EngineConfig {
   readonly redact?: (text: string) => string;
   /** Id of the partition as operators see it, from 1. */
   readonly partitionId: number;
-  /** Number of the partition in keys, see `partitionNumber`. */
+  /** Number of the partition in keys. Unlike the id, it includes the cluster's id (see `partitionNumber`). */
   readonly partition: number;
   /**
    * Number of partitions that the cluster began with; see {@link Processing.partitionCount} and
@@ -36,13 +36,13 @@ export interface EngineConfig {
   readonly messageBytesMax: number;
   /** Deepest chain of calls between processes. A deeper call is an incident. */
   readonly callDepthMax: number;
-  /** Whether new runs are plain where they can be; see `runs/README.md`. Brokers set it. Without it, an engine is their oracle. */
+  /** Whether enqueued jobs are stored compactly, as one row, where possible. Brokers set it; tests compare with an engine without it. */
   readonly hasPlainRuns?: boolean;
   /** The longest time that a failed run stays, ms. Default: 30 days. */
   readonly failedRunKeepMs?: number | undefined;
-  /** What the failed runs may weigh. Default: see `runs/failed-runs.ts`. */
+  /** Size limit for the failed runs that the state keeps, in bytes. Default: 256 MiB. */
   readonly failedRunBytesMax?: number;
-  /** How many old keys of retried runs are kept. Default: see `runs/failed-runs.ts`. */
+  /** How many old keys of retried runs still lead to their retries. Default: 100,000. */
   readonly runLinksMax?: number;
   /** The feature levels of the build. Default: those of this one. */
   readonly levels?: FeatureLevels | undefined;
@@ -70,9 +70,9 @@ export interface InstanceEndHooks {
 export const STEP_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Steps of expressions after which a step processes no further follow-ups. The last command may take
- * {@link EVALUATION_STEPS_MAX} more. So a step ends before other brokers miss the heartbeats of a leader. Otherwise
- * each new leader would begin the same step and lose its role before the end.
+ * Evaluation steps of FEEL expressions after which an engine step processes no further follow-ups. The last command may take {@link
+ * EVALUATION_STEPS_MAX} more. So a step ends before other brokers miss the heartbeats of a leader. Otherwise each new leader would begin
+ * the same step and lose its role before the end.
  */
 const EVALUATION_STEPS_IN_STEP_MAX = EVALUATION_STEPS_MAX / 4;
 
@@ -104,8 +104,8 @@ const RECORD_BYTES = 200;
  */
 export class Processing {
   /**
-   * V8 gives all records the hidden class of this one. Where a member has only ever held numbers, and one was large, each record
-   * gets a copy of its number on the heap. After a value of another type, the records of a step share theirs.
+   * Never read; it only shapes V8's hidden class for records. If a field has only ever held numbers, and one was large, V8 boxes a copy of
+   * the number for each record. Once the field has held another type, as here, the records of a step share their boxed numbers.
    */
   static readonly recordForm: Readonly<Record<Exclude<keyof AnyRecord, keyof CommandCaller | 'typedReason'>, null>> = {
     position: null,
@@ -146,12 +146,12 @@ export class Processing {
   readonly watches: Watches;
   readonly followers: Watches;
   readonly recentResults: Callers['recentResults'];
-  /** These two are for {@link recentResults}: the keys of the jobs, and the run. */
+  /** What this step adds to the cache {@link recentResults}: the keys of jobs that were leased for the first time, and a completed run. */
   firstLeases: readonly number[] | undefined;
   completedRun: CompletedRun | undefined;
   readonly stays: Awaited<Stay>;
   #random: (() => number) | undefined;
-  /** That of the current command. A follow-up has none. */
+  /** The request that waits for the current command's answer; 0 for a follow-up. */
   #requestId = 0;
 
   constructor(state: State, models: Models, config: EngineConfig, command: AnyRecord, callers: Callers, instanceEnd: InstanceEndHooks) {

@@ -45,8 +45,9 @@ export type Effect =
   | { readonly kind: 'jobsAvailable'; readonly type: string; readonly tenantId: string }
   /** A run of this job type has ended as failed. */
   | { readonly kind: 'runFailed'; readonly type: string; readonly tenantId: string }
-  /** The failed runs that the state keeps are near their limit, or past it. */
+  /** The workers that ask for a job of this type cannot replay its journal of durable steps. */
   | { readonly kind: 'noFittingWorker'; readonly type: string; readonly tenantId: string }
+  /** The failed runs that the state keeps are near their limit, or past it. */
   | { readonly kind: 'failedRunsPileUp'; readonly bytes: number; readonly bytesMax: number }
   /** A run has ended with messages in its mailbox. */
   | { readonly kind: 'messagesUnread'; readonly processInstanceKey: number; readonly count: number }
@@ -66,7 +67,9 @@ export type Effect =
   | { readonly kind: 'send'; readonly partitionId: number; readonly command: AnyCommand; readonly delayMs?: number }
   /** Partitions are being added, or new ones may get instances; see the state. */
   | { readonly kind: 'partitionsChanged' }
-  /** The list of the fleet or its definitions have changed; see the state. `isAwaited`: a caller waits for FLEET RELEASE. */
+  /**
+   * The list of the fleet's clusters or its definitions have changed. `isAwaited`: a caller waits until the other clusters have the change.
+   */
   | { readonly kind: 'fleetChanged'; readonly isAwaited: boolean }
   /** The pause after a restore has ended, so jobs of any type may be available. */
   | { readonly kind: 'resumed' }
@@ -90,12 +93,12 @@ export interface Watch {
   readonly tenantId: string;
   /** Milliseconds since 1970. */
   readonly untilMs: number;
-  /** Of a follower: what it has, as in RUN_OUTPUT FOLLOW. */
+  /** For a reader of the instance's output: the number of the last output that it has, and a stamp of the state that it has seen. */
   readonly after?: number;
   readonly seen?: string;
 }
 
-/** A worker whose write is held until an entry settles. */
+/** A worker whose journal write is not answered until an entry beyond the `known` ones has its result, so that its handler can stay. */
 export interface Stay {
   readonly requestId: number;
   readonly known: number;
@@ -163,7 +166,7 @@ export class Awaited<C extends object> implements Restorable {
   }
 }
 
-/** By the key of the process instance. */
+/** The watches of each process instance, by its key. */
 export class Watches extends Awaited<readonly Watch[]> {
   readonly instances = new TenantUse();
 
@@ -185,7 +188,7 @@ export class Callers {
   readonly distributions: Awaited<AwaitedDistribution>;
   readonly watches: Watches;
   readonly followers: Watches;
-  /** For those who ask a moment after the end. */
+  /** The results of runs that have just completed, for callers who ask a moment after the end. */
   readonly recentResults = new RecentResults();
   /** By the key of the job. */
   readonly stays: Awaited<Stay>;

@@ -1,8 +1,9 @@
 /**
- * Writes variables: local to a scope, or merged into the scopes that own the names. Values are
- * JSON. The output collection of a loop is special: writing a long list with every child would need
- * bytes that grow with the square of its length. So a large loop keeps the outputs of its children,
- * and writes the list when it ends or when somebody reads it.
+ * Writes variables: local to a scope, or merged into the scopes that own the names. Values are JSON. The output collection of a loop is
+ * special: writing a long list with every child would need bytes that grow with the square of its length. So a large loop keeps the outputs
+ * of its children, and writes the list when it ends or when somebody reads it.
+ *
+ * A pass is one child of a multi-instance loop. An isolated pass has its own copy of what is written in it (`isolation.ts`).
  */
 import { fromJson, jsonLength, toJson } from '../../feel/json.ts';
 import { JSON_LENGTH_MAX } from '../../feel/limits.ts';
@@ -24,7 +25,7 @@ export function setVariable(p: Processing, owner: Owner, scopeKey: number, name:
   write(p, owner, scopeKey, name, value);
 }
 
-/** Gives a called process a variable that it returns only if it writes it. */
+/** Gives a called process a variable of its caller. The variable is part of the result only if the called process writes it. */
 export function inheritVariable(p: Processing, owner: Owner, scopeKey: number, name: string, value: string): void {
   write(p, owner, scopeKey, name, value, true);
 }
@@ -76,9 +77,9 @@ export function replaceLocal(p: Processing, owner: Owner, scopeKey: number, docu
 }
 
 /**
- * Merges a JSON object upwards from a scope. Each name goes to the nearest scope that has it with
- * another value, or to the root. A scope that holds an equal value is passed, as in Zeebe 8.6,
- * because processes rely on it. An isolated pass takes all names that it does not share, and passes on those that it writes through.
+ * Merges a JSON object upwards from a scope. Each name goes to the nearest scope that has it with another value, or to the root. A scope
+ * that holds an equal value is passed, as in Zeebe 8.6, because processes rely on it. An isolated pass keeps all names that its loop does
+ * not declare as shared. Those that it writes through also go further up.
  */
 export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, document: string): void {
   let left = documentMembers(document);

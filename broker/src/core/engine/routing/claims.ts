@@ -1,7 +1,11 @@
 /**
- * Checks what a proxy claims about the routing key of a command, and decides where a message may start a process. See
- * `protocol/routing-key-owner.ts`. A partition answers only calls of the era of its own list. So when a former owner has said that it
- * does not hold a routing key, no late call of an earlier era can make it hold that routing key.
+ * Checks the claims of proxies, and decides where a message may start a process. A routing key (a business id, correlation key or request
+ * id) is hashed to one cluster of the fleet, its owner. After the clusters have changed, former owners may still have rows for it. So a
+ * proxy asks them first, and a command's claim says what the proxy has asked or learned (`protocol/routing-key-owner.ts`). A start lock
+ * keeps messages from starting a second instance of a process while one runs with the same correlation key.
+ *
+ * An era is a period in which no owner changes. A partition accepts only claims of its own era. So once a former owner has denied having a
+ * routing key, no late command of an earlier era can give it that key.
  */
 import { type Claim, verdict } from '../../protocol/claim.ts';
 import { entryOf, type FleetEntry, type FleetList } from '../../protocol/fleet-list.ts';
@@ -30,7 +34,7 @@ export function isDraining(p: Processing): boolean {
   return ownEntry(p)?.state === 'draining';
 }
 
-/** The list, if this cluster shares routing keys with others. One that is new, is lost or was removed acts as if it were alone. */
+/** The list of clusters, if this one shares routing keys with others. One that is new, is lost or was removed acts as if it were alone. */
 export function sharedList(p: Processing): FleetList | undefined {
   const entry = ownEntry(p);
   return entry !== undefined && sharesRoutingKeys(entry) ? p.state.fleet.list : undefined;
@@ -61,7 +65,7 @@ export function hasStartLock(p: Processing, message: Message): boolean {
   return processesStartedBy(p, message).some((id) => p.state.messageStarts.isLocked(message.tenantId, id, message.correlationKey));
 }
 
-/** Proxies of earlier releases know this reason, and try the next cluster. */
+/** Refuses a message for whose key this cluster lacks the subscriptions. Even old proxies know this reason, and try the next cluster. */
 export function refuseOtherPlace(p: Processing, correlationKey: string): Rejection | undefined {
   if (takesHere(p, correlationKey)) return undefined;
   return noCreates(clusterIdOf(p.config), 'does not have the subscriptions of the other clusters for this correlation key');
@@ -81,7 +85,7 @@ export function processesStartedBy(p: Processing, { tenantId, name }: Pick<Messa
   return messageStarts.ofName(tenantId, name).flatMap((key) => messageStarts.get(key)?.value.bpmnProcessId ?? []);
 }
 
-/** Whether nobody has made sure that no other cluster has a start lock for a message. */
+/** Whether another cluster may have a start lock for a message, because nobody has ruled that out. */
 export function mayBeLockedElsewhere(p: Processing, { claim, correlationKey }: Message): boolean {
   const list = claim === 'THROWN' || claim === 'AS_OWNER_LOCKED' ? sharedList(p) : undefined;
   if (list === undefined || correlationKey === '') return false;

@@ -1,4 +1,11 @@
-/** How far another cluster has the subscriptions of this partition. It only reads the state. */
+/**
+ * Tells whether another cluster of the fleet has all the message subscriptions of this partition that it needs. Until it does, a message
+ * published there could miss its instance. It only reads the state.
+ *
+ * The rivals of a cluster are the clusters that compete with it for correlation keys, as a bit set. When it loses a rival, it serves new
+ * keys and needs their subscriptions. The home is the cluster that maintains the list of clusters. An instance is frozen while it moves to
+ * another partition.
+ */
 import { entryOf } from '../../protocol/fleet-list.ts';
 import { getsSubscriptions, isReweighing, PRESENT_WEIGHTS, takingRivals } from '../../protocol/message-places.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -6,7 +13,7 @@ import type { State } from '../state/state.ts';
 
 type LinkedCluster = Value<'LINKED_CLUSTER'>;
 
-/** A search that takes longer than this is no burst of new subscriptions. Milliseconds. */
+/** Copying that takes longer than this is not just catching up with a burst of new subscriptions, and counts as late. Milliseconds. */
 const BURST_MS = 2_000;
 /** Longest time for which frozen instances keep a cluster that joins or returns from taking messages, in milliseconds. */
 const FROZEN_WAIT_MS_MAX = 30_000;
@@ -34,7 +41,7 @@ export function lacksSubscriptions(state: State, cluster: LinkedCluster, nowMs: 
   if (Math.abs(nowMs - cluster.pairedAtMs) <= FROZEN_WAIT_MS_MAX && lacksFrozen(state, cluster)) return true;
   const { list } = state.fleet;
   const entry = list && entryOf(list, cluster.clusterId);
-  // The home does not wait for a cluster that is silent.
+  // The home does not wait for a silent cluster's report. So the other cluster may take messages for new keys before it has our copies.
   const standing = list && entry && takingRivals(list, entry) | (isReweighing(list) ? PRESENT_WEIGHTS : 0);
   if (standing !== undefined && (uncopiedRivals(state, cluster) & ~standing) !== 0) return true;
   const oldest = state.processMessageSubscriptions.oldestUnopened(cluster.clusterId);

@@ -68,7 +68,9 @@ function isLate(p: Processing): boolean {
   return [...p.state.distributions.sent.entries()].some(([, sent]) => sent.retryAtMs - sent.sentAtMs > RETRY_FIRST_MS);
 }
 
-/** The callers up to a revision wait no more for other clusters, but only for the partitions of this one. */
+/**
+ * Callers whose deployment has at most this revision stop waiting for the fleet's other clusters, and wait only for the partitions here.
+ */
 export function releaseCallers(p: Processing, upTo: number): void {
   for (const [number, { revision, ...caller }] of p.awaitedDistributions.all())
     if (revision !== undefined && revision <= upTo) p.awaitedDistributions.set(number, caller);

@@ -1,6 +1,9 @@
 /**
- * An early message has no time to live, and waits for the instances that were open at its publication. So subscriptions say when their
- * instance began. A cluster at a lower feature level drops commands with new fields, so both times travel to other clusters in old ones.
+ * Early messages: a message that is published without a time to live still waits a while for the instances that were already running at its
+ * publication (`openAt`), but had not subscribed yet. So subscriptions say when their instance began (`startedAt`).
+ *
+ * A cluster of the fleet that runs at a lower feature level drops commands with new fields. So between clusters, where `pairing` is not 0,
+ * both times travel encoded in older fields.
  */
 import { wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';

@@ -1,4 +1,13 @@
-/** Sends signals, messages and starts to other clusters. Each is kept until a partition there has it, however long that takes. */
+/**
+ * Sends signals, messages and starts of instances to the other clusters of a fleet. Each such delivery is stored and repeated until a
+ * partition there has acknowledged it, however long that takes.
+ *
+ * A routing key (a business id, correlation key or request id) is hashed to one cluster of the fleet, its owner. The places of a
+ * correlation key are the clusters in which its messages and subscriptions meet: the key's owner and its deputies. A message goes to the
+ * owner by way of the former owners, unless it is free to stay in any place. A delivery that `isAsking` is preceded by a query whether the
+ * receiver is there, so that it can still go elsewhere. A pairing is an unbroken period in which two clusters are both members of the
+ * fleet.
+ */
 import { entryOf, type FleetEntry } from '../../protocol/fleet-list.ts';
 import { clustersAway, wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
@@ -28,7 +37,7 @@ export function relaySignal(p: Processing, { signalName: name, variables, tenant
   const { list } = p.state.fleet;
   if (list === undefined) return true;
   const ownId = clusterIdOf(p.config);
-  // With places, each start finds an active cluster by itself.
+  // A draining cluster leaves the starts to another one. In a fleet with places, each start finds an active cluster by itself instead.
   const starterId = isDraining(p) && !hasPlaces(p) ? ownerOf(list, name) : ownId;
   for (const { id } of list.clusters) {
     if (pairingWith(p, id) === 0 && !mayPairAgain(p, id)) continue;
@@ -86,14 +95,14 @@ function dispatchTo(p: Processing, clusterId: number, delivery: Delivery): void 
   queueDelivery(p, partitionId, { ...delivery, era, asked: era === delivery.era ? delivery.asked : [], routedCount });
 }
 
-/** With its former `key`, a delivery is queued for the present pairing, and its receiver knows whether it has had it. */
+/** Queues a delivery for the present pairing. If it is queued again under its former `key`, the receiver recognizes a duplicate. */
 export function queueDelivery(p: Processing, partitionId: number, delivery: Partial<Delivery>, key = p.nextKey()): void {
   const { fleetDeliveries } = p.state;
   const pairing = pairingWith(p, receiverOf(p, { partitionId }));
   p.emit('FLEET_DELIVERY', 'QUEUED', key, { ...delivery, partitionId, pairing, sourceKey: -1n, firstUnacknowledged: 0 });
   const dropped = fleetDeliveries.keptFor(partitionId) > KEPT_SIGNALS_MAX ? fleetDeliveries.firstKeptSignal(partitionId) : undefined;
   if (dropped !== undefined) p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', dropped, { partitionId });
-  // A query needs no room, because what fills it may wait for a cluster that is down.
+  // A query ignores the limit of deliveries under way, because those may be waiting for a cluster that is down.
   if (delivery.isAsking === true) sendDelivery(p, key);
   else sendNextDelivery(p, partitionId);
 }
@@ -104,7 +113,7 @@ export function sendNextDelivery(p: Processing, partitionId: number): void {
   if (key !== undefined && p.state.fleetDeliveries.underWay(partitionId) < UNDER_WAY_MAX) sendDelivery(p, key);
 }
 
-/** Repeats at once what a partition has ignored while it waited for its correlation keys. */
+/** Repeats at once the deliveries that a partition has ignored while the messages of its new correlation keys were being transferred. */
 export function repeatIgnored(p: Processing, partitionId: number): void {
   for (const key of p.state.fleetDeliveries.keysUnderWay(partitionId)) if (p.hasRoom) sendDelivery(p, key);
 }
@@ -127,7 +136,7 @@ export function keepsDeliveries(p: Processing, clusterId: number): boolean {
 
 /** Repeats a delivery. A restored cluster may have fewer partitions than it had. */
 export function repeatDelivery(p: Processing, key: number, delivery: Delivery, { sentAtMs }: SendAttempts): void {
-  // A start is as good elsewhere, so its query is not repeated.
+  // An unanswered query gives up on its receiver. That of a start is not even repeated, because any cluster can start the instance.
   if (delivery.isAsking && (delivery.kind === 'START' || p.nowMs - sentAtMs >= LINK_BACKOFF.firstMs)) return stopAsking(p, key, delivery);
   if (hasSkippedPairing(p, delivery)) return unpairDelivery(p, key, delivery);
   const routedCount = delivery.pairing > 0 ? receiverEntry(p, delivery)?.routedCount : undefined;
@@ -135,20 +144,20 @@ export function repeatDelivery(p: Processing, key: number, delivery: Delivery, {
   else sendDelivery(p, key);
 }
 
-/** A pairing that begins and ends while the rows of the one before are deleted has no row of its own, so no slice finds its deliveries. */
+/** Whether a delivery's pairing began and ended during the cleanup of the one before. No cleanup finds the deliveries of such a pairing. */
 function hasSkippedPairing(p: Processing, delivery: Delivery): boolean {
   const clusterId = receiverOf(p, delivery);
   return ![0, pairingWith(p, clusterId), p.state.linkedClusters.get(clusterId)?.pairing].includes(delivery.pairing);
 }
 
-/** The receiver is silent or has declined, and certainly does not have the delivery. */
+/** Handles a query that got no answer or was declined. The receiver certainly does not have the delivery, so it may go elsewhere. */
 export function stopAsking(p: Processing, key: number, delivery: Delivery): void {
   if (delivery.isFree || delivery.kind === 'START')
     abandonDelivery(p, key, { ...delivery, asked: [...delivery.asked, receiverOf(p, delivery)] });
   else endQuery(p, key, delivery);
 }
 
-/** Lets a message take its turn among the deliveries for its partition. A start needs no turn, because its receiver has just answered. */
+/** Ends the query of a delivery. A message then waits for its turn. A start is sent at once, because its receiver has just answered. */
 export function endQuery(p: Processing, key: number, delivery: Delivery): void {
   p.emit('FLEET_DELIVERY', 'QUEUED', key, { ...delivery, isAsking: false });
   if (delivery.kind === 'START') sendDelivery(p, key);
@@ -169,7 +178,7 @@ function sendDelivery(p: Processing, key: number): void {
   const sourceKey = wireKey(p.config.partition, key);
   const isFree = value.isFree && hasPlaces(p);
   const { kind, pairing, processDefinitionKey } = value;
-  // A forced home counts revisions anew, so a start names the present one.
+  // Revisions of the definitions are counted anew after a failover of the deploying cluster, so a start names the present one.
   const revision = kind === 'START' && pairing > 0 ? (p.state.fleet.value?.revision ?? 0) : value.revision;
   if (!value.isAsking)
     p.send(partitionId, 'FLEET_DELIVERY', 'RECEIVE', -1, { ...value, isFree, revision, messageKey: -1, sourceKey, firstUnacknowledged });
@@ -178,8 +187,8 @@ function sendDelivery(p: Processing, key: number): void {
 }
 
 /**
- * Handles a delivery whose pairing is over. A signal waits for the next one, and a start that its receiver may have. So does a
- * message, if its cluster has only been restored or promoted.
+ * Handles a delivery whose pairing is over. A signal waits for the next pairing, and so does a start that its receiver may have got. A
+ * message waits only if its cluster was merely restored or promoted.
  */
 export function unpairDelivery(p: Processing, key: number, delivery: Delivery): void {
   if (delivery.kind === 'START' && delivery.isAsking) return stopAsking(p, key, delivery);

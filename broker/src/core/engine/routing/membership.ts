@@ -1,4 +1,8 @@
-/** The place of this cluster in its fleet, as processors ask for it. */
+/**
+ * What processors need to know about this cluster's role in its fleet. The home is the one cluster of a fleet that takes deployments, fires
+ * timer start events and changes the list of clusters. A forced home has taken that role after the former one was lost. A timeline is one
+ * unbroken history of a cluster; each restore or promotion of a standby begins a new one.
+ */
 import { entryOf, type FleetList } from '../../protocol/fleet-list.ts';
 import { noCreates, notHome, restoredHome } from '../../protocol/fleet-refusals.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../protocol/key.ts';
@@ -6,7 +10,7 @@ import type { Rejection } from '../../protocol/record.ts';
 import type { EngineConfig, Processing } from '../processing/processing.ts';
 import type { State } from '../state/state.ts';
 
-/** What a forced home adds to versions of definitions, to the version of the list and to the era. */
+/** What a forced home adds to the versions of definitions and to the list's version and era, to stay clear of numbers it has not seen. */
 export const FORCED_SKIP = 1_000;
 
 /** More keys than a partition uses in days. */
@@ -49,8 +53,9 @@ export function timelineOf(state: State): number {
 }
 
 /**
- * On the deployment partition, before it adopts a list. The keys of a member go on above each revision that it gets. While a list
- * names the former timeline of this cluster, that site may get revisions up to `highest`, so this one goes on far from there.
+ * On the deployment partition, before it adopts a list: keeps this cluster's keys apart from those of the site that it has replaced. A
+ * member's keys continue above each revision of the definitions that it gets. While a list still names this cluster's former timeline, the
+ * old site may get revisions up to `highest`, so this one continues far above that.
  */
 export function partKeys(p: Processing, next: FleetList, highest: number): void {
   const timeline = timelineOf(p.state);
@@ -61,9 +66,8 @@ export function partKeys(p: Processing, next: FleetList, highest: number): void 
 }
 
 /**
- * How many numbers the next version of a definition leaves out. A home that was replaced by force may have given out
- * numbers that this one has never seen, and so may a single cluster in the time that it has lost. `latest`: the latest version, if
- * there is one.
+ * How many numbers the next version of a definition leaves out. A home that was replaced by force may have given out numbers that this one
+ * has never seen, and so may a single cluster in the period that a restore has lost. `latest`: the latest version, if there is one.
  */
 export function skippedVersions(p: Processing, latest: { readonly value: { readonly deploymentKey: number } } | undefined): number {
   const { value } = p.state.fleet;

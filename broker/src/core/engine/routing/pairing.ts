@@ -1,6 +1,9 @@
 /**
- * How a partition addresses another cluster. A cluster that was lost may come back with its data, and a removed one leaves
- * its id to another. So commands between two clusters name their pairing, and count only while it lasts.
+ * How a partition addresses another cluster of its fleet. A pairing is an unbroken period in which two clusters are both members of the
+ * fleet. It is identified by the version of the list of clusters with which it began.
+ *
+ * A lost cluster may come back with its data, and a removed one may leave its id to another. So commands between two clusters name their
+ * pairing, and count only while it lasts.
  */
 import { CLUSTERS_MAX, entryOf, type FleetEntry, type FleetList, pairingIn } from '../../protocol/fleet-list.ts';
 import { clusterOfKey, PARTITIONS_PER_CLUSTER } from '../../protocol/key.ts';
@@ -21,13 +24,14 @@ export function pairingWith(p: Processing, clusterId: number): number {
 }
 
 /**
- * Before the list of a forced home is adopted. That home may not know that the former one has given a cluster up. Such a pairing
- * stays ended until the home renews it, because the other cluster relies on rows that are deleted here.
+ * Call it before adopting the list of a cluster that has become the home (the keeper of the list) by force. That one may not know that the
+ * former home has given a cluster up. Such a pairing stays ended until the home renews it, because the other cluster relies on rows that
+ * were deleted here.
  */
 export function endedPairings(p: Processing, known: Value<'FLEET'>, next: FleetList): Partial<Value<'FLEET'>> {
   const ended = Array.from({ length: CLUSTERS_MAX }, (_, clusterId) => {
     const pairing = pairingIn(next, clusterIdOf(p.config), clusterId);
-    // A cluster that was removed and added again has no identity either, but a later place in the list.
+    // A cluster that was removed and added again has no identity either, but a later `joinedAt`.
     const isFirstJoin = (entry: FleetEntry | undefined): boolean => entry?.identity === '' && entry.joinedAt <= pairing;
     const hasBegun =
       pairing <= known.list.version && ![clusterIdOf(p.config), clusterId].some((id) => isFirstJoin(entryOf(known.list, id)));
@@ -50,7 +54,7 @@ export function mayPairAgain(p: Processing, clusterId: number): boolean {
   return [entryOf(list, ownId), entryOf(list, clusterId)].every((entry) => entry?.isForeign === false && entry.identity !== '');
 }
 
-/** Whether a command counts that the partition of `key` has sent. One that comes too early is repeated. */
+/** Whether a command from the partition of `key` belongs to the present pairing. One that comes too early is repeated by its sender. */
 export function isOfPairing(p: Processing, key: bigint, pairing: number): boolean {
   return pairing === 0 || p.state.linkedClusters.accepts(clusterOfKey(key), pairing);
 }

@@ -1,4 +1,7 @@
-/** The places of a correlation key, as processors ask for them. See `protocol/message-places.ts`. */
+/**
+ * Tells processors which clusters of a fleet may take a message. The places of a correlation key are the clusters in which its messages and
+ * subscriptions meet: the key's owner and its deputies. `protocol/message-places.ts` has the rules.
+ */
 import { entryOf } from '../../protocol/fleet-list.ts';
 import { takesMessages } from '../../protocol/message-places.ts';
 import { orderOf } from '../../protocol/routing-key-owner.ts';
@@ -11,7 +14,7 @@ export function hasPlaces(p: Processing): boolean {
   return p.state.fleet.list?.hasPlaces === true;
 }
 
-/** Whether the instances of all clusters would find a new message in this one. */
+/** Whether this cluster may take a message with the key, because the waiting instances of all clusters have subscribed here. */
 export function takesHere(p: Processing, correlationKey: string): boolean {
   const { list } = p.state.fleet;
   const own = list?.hasPlaces === true ? entryOf(list, clusterIdOf(p.config)) : undefined;
@@ -19,8 +22,8 @@ export function takesHere(p: Processing, correlationKey: string): boolean {
 }
 
 /**
- * The id of the first active place of a key that is not among the `asked`, and has the subscriptions of this partition. After
- * those comes this cluster in any state, if it takes the key.
+ * The id of the first active place of a key that is not among the `asked`, and has the subscriptions of this partition. Without one, it is
+ * this cluster, even if that is not active, provided that it takes the key.
  */
 export function nextPlaceOf(p: Processing, correlationKey: string, asked: readonly number[] = []): number | undefined {
   const { list } = p.state.fleet;

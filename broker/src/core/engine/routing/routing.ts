@@ -1,6 +1,6 @@
 /**
- * Finds the partition that a correlation key or a request id belongs to. At any moment, at most one partition
- * decides about a correlation key. While its messages move, none does, and commands wait.
+ * Finds the partition that a correlation key or a request id belongs to. At any moment, at most one partition decides about a correlation
+ * key. While its messages move to another partition, after the number of partitions has changed, none does, and commands wait.
  */
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
@@ -59,7 +59,9 @@ export function redirectNewWork(p: Processing): Rejection | undefined {
   return redirection(1 + (p.config.partitionId % removal.partitionCount));
 }
 
-/** Whether another partition of this cluster has stopped passing on what it is asked about correlation keys, or soon will. */
+/**
+ * Whether a partition of this cluster is being removed, so that it no longer forwards requests about correlation keys, or soon will not.
+ */
 export function hasLeftRouting(p: Processing, partitionId: number): boolean {
   const routing = p.state.routing.row;
   return (
@@ -67,7 +69,7 @@ export function hasLeftRouting(p: Processing, partitionId: number): boolean {
   );
 }
 
-/** The `askedPartitionId` that a subscription has on the partition `to`. */
+/** The partition that a subscription's element sends its requests to, as stored on the partition `to`; 0 if that is `to` itself. */
 export function askedBefore(p: Processing, { askedPartitionId }: Value<'MESSAGE_SUBSCRIPTION'>, to: number): number {
   const asked = askedPartitionId || p.config.partitionId;
   return asked === to ? 0 : asked;

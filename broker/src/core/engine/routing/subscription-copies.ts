@@ -1,6 +1,7 @@
 /**
- * In a fleet, a message is in one cluster, and an element subscribes in each that may have it. Each other one gets a copy of the
- * subscription with a row of its own: an offer that finds no row counts as taken, so the clusters cannot share one.
+ * In a fleet, a message is stored in one cluster, so an element subscribes in each cluster that may get it. For each other cluster it keeps
+ * a copy of its subscription, with a row of its own. One shared row would not do: an offer of a message that finds no row counts as already
+ * taken, so a second cluster's message would be lost once the first had closed the row.
  */
 
 import { entryOf } from '../../protocol/fleet-list.ts';
@@ -28,8 +29,8 @@ export function openCopies(p: Processing, original: Subscription): void {
 }
 
 /**
- * Ids of the partitions that have not confirmed an open subscription or a copy of it. That includes copies that were put off.
- * `isPinned`: the caller is outside a step, and keeps these rows in memory, but not the element's others.
+ * Ids of the partitions that have not confirmed an open subscription or a copy of it, including copies that were postponed. `isPinned`: the
+ * caller is outside an engine step, and has kept these rows in memory, but not the element's other subscriptions.
  */
 export function unconfirmedPartitions(p: Reader, originalKey: number, isPinned = false): readonly number[] {
   const { processMessageSubscriptions: subscriptions, linkedClusters } = p.state;

@@ -7,7 +7,7 @@ import { hasLeftRouting, partitionOf } from './routing.ts';
 
 export type Subscription = Value<'PROCESS_MESSAGE_SUBSCRIPTION'>;
 
-/** Sends a request about a subscription to the partition that it has asked first. */
+/** Sends a request about a subscription to the partition that its first request went to, which forwards it if the routing has changed. */
 export function sendSubscription(
   p: Processing,
   intent: 'CREATE' | 'DELETE' | 'MIGRATE',
@@ -15,7 +15,7 @@ export function sendSubscription(
 ): void {
   const { subscriptionPartitionId: partitionId } = value;
   if (value.pairing === 0 && hasLeftRouting(p, partitionId)) {
-    // As the removed partition would have passed it on.
+    // That partition is being removed, so the request goes straight to the new one, in the form in which it would have been forwarded.
     const request = {
       ...subscriptionRequest(p, value, firstCreating(p, partitionId)),
       ...startToSend(p, value),
@@ -77,7 +77,10 @@ export function subscriptionRequest(
   };
 }
 
-/** For another cluster, if a wait may repeat one of the lost seconds: its instance is older than the cut, and its element is newer. */
+/**
+ * After a restore, tells another cluster that this wait may repeat one that was lost: its instance is older than the restored point
+ * (`cutKey`), and its element is newer. Returns the first key after that point.
+ */
 function firstLostKey(p: Processing, { pairing, formerKey, processInstanceKey, elementInstanceKey }: Subscription): bigint | undefined {
   const cutKey = p.state.timeline.losses?.cutKey ?? 0;
   const mayRepeat = pairing > 0 && formerKey < 0n && processInstanceKey <= cutKey && cutKey < elementInstanceKey;

@@ -1,4 +1,9 @@
-/** Chooses the partition that an instance goes to. */
+/**
+ * Chooses the cluster and partition to which a running instance moves, or says why there is none.
+ *
+ * An instance with a business id or a start lock has a routing key, and may go only to the cluster and partition that this key is hashed
+ * to. A start lock keeps messages from starting a second instance of a process while one runs with the same correlation key.
+ */
 import { entryOf, ownersOf } from '../../../protocol/fleet-list.ts';
 import { partitionOfMessage } from '../../../protocol/partition-of-message.ts';
 import { hashOf, ownerOf } from '../../../protocol/routing-key-owner.ts';
@@ -28,7 +33,7 @@ export function rootOfMove({ state }: Processing, key: number): Root | undefined
   return { key, bpmnProcessId: settings.processId, tenantId, ...uncalled, scheduleRoutingKey: scheduleRoutingKey(scheduleId) };
 }
 
-/** A business id or a start lock keeps out a second instance only where calls with that routing key go. */
+/** A routing key keeps out a second instance only on the partition where calls with that key arrive, so the instance must go there. */
 export function chooseTarget(p: Processing, root: Root, asked: Target): Target | Obstacle {
   const ownId = clusterIdOf(p.config);
   const list = sharedList(p);
@@ -44,7 +49,8 @@ export function chooseTarget(p: Processing, root: Root, asked: Target): Target |
     const problem = asked.clusterId < 0 ? 'no other cluster is' : `cluster ${asked.clusterId} is not`;
     return obstacle('NO_TARGET', `${problem} an active Millrace cluster in a fleet with this one: see 'millrace clusters list'`);
   }
-  // A partition looks for the routing keys of other clusters once in an era, and again only after a change of the routing.
+  // An instance whose key another cluster owns may not move within this one: partitions scan for such keys only once per change of the
+  // owners, and again after a change of the number of partitions, so the target would miss it.
   const isRerouting = p.routing.previousCount !== p.routing.partitionCount;
   if (list !== undefined && routingKey !== '' && (clusterId !== ownId || (!isRerouting && ownerOf(list, routingKey) !== ownId))) {
     clusterId = ownerOf(list, routingKey);
@@ -62,7 +68,7 @@ export function chooseTarget(p: Processing, root: Root, asked: Target): Target |
   return ids.includes(ownerId) ? { clusterId, partitionId: ownerId } : holds(`partition ${ownerId}`);
 }
 
-/** Spreads instances evenly, and gives a check the same result as the move. The low bits of the hash are weak. */
+/** Picks by hash, which spreads instances evenly and gives a dry run the same result as the move. The low bits of the hash are weak. */
 function anyOf(ids: readonly number[], seed: string): number | undefined {
   return ids[(hashOf(seed) >>> 8) % ids.length];
 }

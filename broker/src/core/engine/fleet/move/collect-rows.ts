@@ -1,4 +1,4 @@
-/** Finds all rows of a root instance and of the instances that it has called. */
+/** Collects all rows of a root instance and of the instances that it has called, so that they can move to another partition together. */
 
 import { ByteWriter } from '../../../protocol/bytes.ts';
 import { type InstanceRows, instanceRows } from '../../../protocol/values/instance-rows.ts';
@@ -12,7 +12,7 @@ import { requireAll } from '../../state/table-rows.ts';
 export const MOVE_BYTES_MAX = 4 * 1024 * 1024;
 /** They leave and arrive in one step, which must stay short. */
 export const MOVE_ELEMENTS_MAX = 20_000;
-/** Each level of calls that is paged out takes one read of the store, and then the search begins again. */
+/** Each level of calls that is not in memory takes one read of the store, after which the search begins again. */
 export const MOVE_DEPTH_MAX = 1_000;
 
 /** Returns undefined if the instance exceeds a limit. */
@@ -53,7 +53,7 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<Ins
   const itself = (key: number): number => key;
   const instances = instanceKeysOf({ elements });
   const held = find(suspensions.deferred, instances, (key) => suspensions.deferredOf(key));
-  // An element whose activation is deferred may have its trigger and its variables already.
+  // In a suspended instance, an element whose activation is deferred may have its trigger and its variables already.
   const scopes = [...elements.map(({ key }) => key), ...held.map(({ value }) => value.targetKey).filter((key) => key >= 0)];
   requireAll(state, scopes);
   const incidents = find(state.incidents, scopes, (key) => state.incidents.ofElement(key));
@@ -75,7 +75,7 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<Ins
     incidents,
     triggers: find(state.triggers.table, scopes, (key) => state.triggers.ofScope(key)),
     timers: find(state.timers, scopes, (key) => state.timers.ofElement(key)).map((row) => ({ ...row, isHeld: row.isHeld === true })),
-    // One that closes needs no instance, and ends here.
+    // A subscription that is closing needs no instance, so it stays and ends here.
     subscriptions: find(subscriptions, scopes, (key) => subscriptions.ofElement(key))
       .filter((row) => row.state !== 'DELETING')
       .map(({ key, value }) => ({ key, value })),

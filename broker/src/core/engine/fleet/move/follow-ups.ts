@@ -1,6 +1,9 @@
 /**
- * Commands that did not fit into a step wait in the log, and the state does not show them. An instance must not leave them
- * behind. CONTINUE is appended behind all that were left before it became due, and a later one makes it void.
+ * Keeps an instance from moving to another partition while it has follow-up commands in the log. Those did not fit into their engine step,
+ * the state does not show them, and they would be left behind.
+ *
+ * The command INSTANCE_MOVE CONTINUE freezes the instance. It is appended behind all follow-ups that existed when it became due. A later
+ * follow-up postpones the move, which invalidates a CONTINUE that is already in the log.
  */
 import { counterOfKey, NO_KEY } from '../../../protocol/key.ts';
 import type { AnyCommand } from '../../../protocol/record.ts';
@@ -28,7 +31,7 @@ function instanceOf(state: State, command: AnyCommand): number {
 
 /** The instance at the top of a chain of calls. */
 export function rootOf({ sizes, elements }: State, instanceKey: number): number {
-  // Calls from before the first feature level have not noted their root.
+  // Instances that old releases have called have not stored their root, so the chain is walked.
   for (let root = sizes.rootOf(instanceKey); ;) {
     const caller = elements.get(root)?.parentProcessInstanceKey ?? NO_KEY;
     if (caller < 0) return root;

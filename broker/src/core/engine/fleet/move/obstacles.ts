@@ -1,4 +1,8 @@
-/** Why an instance does not move: what the source knows, what passes by itself, and what only the target knows. */
+/**
+ * The obstacles that keep an instance from moving to another partition or cluster: lasting ones that the source sees, passing ones for
+ * which the source waits a while, and those that only the target sees. An instance is frozen from when its rows are sent until the target
+ * answers.
+ */
 
 import { entryOf, isLinked } from '../../../protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../../protocol/key.ts';
@@ -40,13 +44,16 @@ export const TOO_LARGE = obstacle(
   `with the instances that it has called, it has more than ${MOVE_BYTES_MAX / 2 ** 20} MiB, ${MOVE_ELEMENTS_MAX} active elements or ${MOVE_DEPTH_MAX} levels of calls: let it end here, or make its variables smaller`,
 );
 
-/** Only the leader knows its callers, so no event may depend on them. It writes this into the command CONTINUE. */
+/**
+ * The obstacle if a client may be awaiting the instance's result. Only the leader knows its callers, and events must not depend on that
+ * knowledge. So the leader writes this into the command CONTINUE, and the log has it.
+ */
 export function callerObstacle(caller: AwaitedResult | undefined, nowMs: number): Obstacle | undefined {
   if (caller?.sinceMs === undefined || nowMs >= caller.sinceMs + AWAITED_MS_MAX) return undefined;
   return obstacle('AWAITED', `its creator may wait for its result: move it when it is ${AWAITED_MS_MAX / 60_000} minutes old`);
 }
 
-/** What no short wait changes. `move` has its rows. */
+/** The obstacles that a short wait does not remove. `move` must have its rows. */
 export function sourceObstacle(p: Processing, move: Move): Obstacle | undefined {
   const { partition, timeline } = p.state;
   if (timeline.isPaused) return obstacle('BUSY', "its cluster is paused after a restore: run 'millrace admin resume'");
@@ -64,7 +71,7 @@ export function sourceObstacle(p: Processing, move: Move): Obstacle | undefined 
   );
 }
 
-/** For a dry run. A target keeps a deleted version only while it has instances of its own, so the move itself asks it. */
+/** Only for a dry run. A target has a deleted version only while it has instances of it, so a real move leaves this to the target. */
 export function deletionObstacle(p: Processing, { rows }: Move): Obstacle | undefined {
   const process = rows.elements.find(({ processDefinitionKey }) => p.state.definitions.get(processDefinitionKey)?.state === 'DELETING');
   if (process === undefined) return undefined;
@@ -74,7 +81,7 @@ export function deletionObstacle(p: Processing, { rows }: Move): Obstacle | unde
   );
 }
 
-/** What usually ends soon. */
+/** The obstacles that usually end soon, so that the move waits for them. */
 export function passingObstacle(p: Processing, { rows, bytes, clusterId }: Move): Obstacle | undefined {
   const { processMessageSubscriptions: subscriptions, jobLimits, linkedClusters, moves } = p.state;
   if (moves.frozenBytes + bytes > FROZEN_BYTES_MAX) return busy('earlier moves have not been answered');
@@ -85,7 +92,7 @@ export function passingObstacle(p: Processing, { rows, bytes, clusterId }: Move)
     return busy('its subscriptions in a cluster that has left are being closed');
   if (clusterId !== clusterIdOf(p.config) && countIn(rows, clusterId) < countIn(rows, -1))
     return busy(`cluster ${clusterId} does not have its subscriptions yet`);
-  // Its permit cannot travel: the source would use it for another job while this one runs.
+  // A running job's slot of a concurrency limit cannot travel: the source would use it for another job while this one runs.
   const limited = rows.jobs.find(
     ({ state, value }) => state === 'ACTIVATED' && (jobLimits.ofJob(value.type, value.run.queue)?.concurrency ?? 0) > 0,
   );
@@ -96,7 +103,7 @@ function countIn({ subscriptions }: InstanceRows, clusterId: number): number {
   return subscriptions.filter(({ value }) => value.clusterId === clusterId).length;
 }
 
-/** What {@link targetObstacle} compares. */
+/** What the target must have in common with the source. {@link targetObstacle} checks it. */
 export function needsOf(p: Processing, clusterId: number, { elements, jobs }: InstanceRows): Move['needs'] {
   const { definitions, suspensions, fleet } = p.state;
   const definitionKeys = new Set(elements.map(({ processDefinitionKey }) => processDefinitionKey));
@@ -123,7 +130,7 @@ export function membersOf(p: Processing): string {
   return list === undefined ? '' : [list.era, ...list.clusters.filter(isLinked).map(({ id, joinedAt }) => `${id}@${joinedAt}`)].join(' ');
 }
 
-/** `move` has the rows with the keys of the source. */
+/** At the target: why it refuses the instance. The rows of `move` still have the keys of the source. */
 export function targetObstacle(p: Processing, move: Move): Obstacle | undefined {
   const { definitions, suspensions, timeline, linkedClusters } = p.state;
   const { needs, rows } = move;

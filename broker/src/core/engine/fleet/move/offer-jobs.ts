@@ -1,10 +1,10 @@
-/** Offers the jobs of an instance that has arrived or was thawed. */
+/** Announces the jobs of an instance to workers after it has moved to this partition, or runs here again after a refused move. */
 import type { InstanceRows } from '../../../protocol/values/instance-rows.ts';
 import { announceJob } from '../../jobs/jobs.ts';
 import { assignBuckets } from '../../jobs/limits/job-keys.ts';
 import type { Processing } from '../../processing/processing.ts';
 
-/** Buckets do not travel, because they name the revision of a limit in one cluster. */
+/** Jobs under a limit are put into its buckets (groups by key) anew, because a bucket's name is valid only in one cluster. */
 export function offerJobs(p: Processing, { jobs }: InstanceRows): void {
   for (const { key, state, value } of jobs) {
     const limit = p.state.jobLimits.ofJob(value.type, value.run.queue);

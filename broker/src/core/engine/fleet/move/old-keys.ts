@@ -1,4 +1,7 @@
-/** What a partition says about the keys of instances that have moved. */
+/**
+ * Resolves the keys of instances that have moved to another partition, where they got new keys. A gateway asks with KEY_LOOKUP when a
+ * command has not found its key, and repeats the command with the present one. An instance is frozen while its move is under way.
+ */
 import { counterOfKey, partitionOfKey, wireKey } from '../../../protocol/key.ts';
 import { withMoveRemark } from '../../../protocol/legacy-texts.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../../protocol/record.ts';

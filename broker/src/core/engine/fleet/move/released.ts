@@ -1,6 +1,9 @@
 /**
- * Moves that their source has ended without a verdict, because the target was given up. The instance runs on at the source, so a
- * target that has taken it must not return with its copy.
+ * Released moves. When an instance moves to a cluster that is given up before it answers (its verdict), the source releases the move, and
+ * the instance runs on at the source. The target may have taken the instance all the same. So released moves are remembered, and compared
+ * with the target's arrivals before that cluster may return with a second copy.
+ *
+ * A wire key is a key as clients see it, including its partition.
  */
 import { entryOf, isLinked } from '../../../protocol/fleet-list.ts';
 import { wireKey } from '../../../protocol/key.ts';
@@ -18,7 +21,7 @@ export interface Arrival {
   readonly instanceKey: string;
 }
 
-/** A cluster that is lost may return with the instance. One that was removed is let in again only without it. */
+/** The state of a move's target cluster. A lost one may return with the instance. A removed one is let in again only without it. */
 export function targetState({ state, config }: Pick<Processing, 'state' | 'config'>, { clusterId, needs }: Move): string {
   if (clusterId === clusterIdOf(config)) return 'active';
   const { list } = state.fleet;
@@ -26,14 +29,14 @@ export function targetState({ state, config }: Pick<Processing, 'state' | 'confi
   return entry?.identity === needs.identity ? entry.state : 'removed';
 }
 
-/** Whether a move gets no verdict until an operator has taken its target or its source back. */
+/** Whether a move can get no verdict until an operator has brought its target or its source cluster back into the fleet. */
 export function isStranded(p: Processing, move: Move): boolean {
   const ownId = clusterIdOf(p.config);
   const own = p.state.fleet.list && entryOf(p.state.fleet.list, ownId);
   return move.clusterId !== ownId && (own === undefined || !isLinked(own) || targetState(p, move) === 'lost');
 }
 
-/** `moveKeys`: wire keys. */
+/** Stores moves as released, by their wire keys. */
 export function rememberReleased(p: Processing, moveKeys: readonly string[]): void {
   const { released } = p.state.moves;
   const releasedMoves = moveKeys.filter((key) => !released.has(key)).slice(0, RELEASED_MAX - released.size);
@@ -49,7 +52,10 @@ export function releasedMovesOf(state: State, config: EngineConfig): readonly st
   return [...[...released.entries()].map(([key]) => key), ...doomed.map(([, { value }]) => String(value.moveKey))];
 }
 
-/** It runs outside a step, so it must not ask for element instances: those that wait may be in the store only. */
+/**
+ * The instances that have arrived here and may still run. This is called outside an engine step, so it must not read element instances,
+ * which may be in the store only.
+ */
 export function arrivalsOf({ moves }: State, config: EngineConfig): readonly Arrival[] {
   const mayRun = (root: number): boolean => moves.formerKeys.has(root) || root <= moves.lastMovedKey;
   return moves

@@ -1,4 +1,4 @@
-/** Gives the rows of an instance keys of the partition that it has come to. */
+/** Gives the rows of an instance that has moved here from another partition new keys of this partition. */
 import type { Field } from '../../../protocol/field.ts';
 import { withFormOf, withLinksOf } from '../../../protocol/header-keys.ts';
 import { clustersAway, NO_KEY, partitionNumber, wireKey } from '../../../protocol/key.ts';
@@ -23,8 +23,8 @@ export function renumber(rows: InstanceRows, nextKey: () => number): { readonly 
 }
 
 /**
- * Gives the jobs that move for the first time their key at `source` as the first key of their id. Both ends of a move call it, because the other
- * one may run an older build.
+ * A job's id, its idempotency key, is derived from its key and must survive a move. So a job that moves for the first time gets its key at
+ * `source` as a header. Both ends of a move call this, because the other one may run an older build.
  */
 export function withJobIds(rows: InstanceRows, source: number): InstanceRows {
   const jobs = rows.jobs.map(({ key, state, value }) => {
@@ -34,7 +34,9 @@ export function withJobIds(rows: InstanceRows, source: number): InstanceRows {
   return { ...rows, jobs };
 }
 
-/** Lets jobs from the partition `source` name their form and their linked files as the target's cluster does. */
+/**
+ * Rewrites the keys of forms and linked files in the headers of jobs from the partition `source`, so that they are valid in this cluster.
+ */
 export function adoptJobs({ jobs }: InstanceRows, source: number, deploymentPartition: number): InstanceRows['jobs'] {
   const former = partitionNumber(clustersAway(source), 1);
   return jobs.map(({ key, state, value }) => {
@@ -48,7 +50,7 @@ function mapRows(rows: InstanceRows, map: KeyMap): InstanceRows {
   return { ...mapped, held: mapped.held.map(({ key, value }) => ({ key, value: mapDeferred(value, map) })) };
 }
 
-/** A deferred command also has keys in a text and in bytes. */
+/** A command that a suspension has deferred also has keys in the id of that suspension and in its encoded value. */
 function mapDeferred(deferred: Value<'HELD_COMMAND'>, map: KeyMap): Value<'HELD_COMMAND'> {
   const suspended = Number(deferred.heldBy);
   const heldBy = deferred.heldBy === instanceSuspensionId(suspended) ? instanceSuspensionId(map(suspended)) : deferred.heldBy;

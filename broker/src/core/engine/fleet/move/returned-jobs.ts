@@ -1,6 +1,7 @@
 /**
- * A leader gives a job back that has reached no worker, and does not repeat that. If the instance is frozen or has left by
- * then, its move carries the return. Otherwise the job would wait for the end of its lease.
+ * When an activated job reaches no worker, the leader returns it with JOB YIELD, and does not repeat that command. If the job's instance is
+ * moving or has moved to another partition by then, the move carries the return to the target. Otherwise the job would wait there for the
+ * end of its lease.
  */
 import { counterOfKey, NO_KEY } from '../../../protocol/key.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
@@ -10,7 +11,7 @@ import type { Move } from '../../state/moves.ts';
 /** Most moves that one step opens again. */
 const REOPENED_MAX = 1_000;
 
-/** Takes a JOB YIELD over, and returns whether it did. Only one with a deadline can be repeated safely. */
+/** Adds a JOB YIELD to the move of its job, and returns whether it did. Only a yield that names its lease by deadline is safe to repeat. */
 export function noteReturn(p: Processing, { key, value }: RecordOf<'JOB'>): boolean {
   const { deadline } = value;
   const row = deadline < 0 ? undefined : p.state.moves.departureOf(key);
@@ -21,7 +22,7 @@ export function noteReturn(p: Processing, { key, value }: RecordOf<'JOB'>): bool
   return true;
 }
 
-/** A move is settled without an answer when its target is removed. If that comes back, it may lack the returns, so it gets them again. */
+/** When a target cluster is removed, its moves end without an answer. If it comes back, it may lack the returns, so it gets them again. */
 export function repeatReturns(p: Processing, clusterId: number): void {
   const moves = [...p.state.moves.departures.entries()].filter(
     ([, { phase, value }]) =>
@@ -30,7 +31,7 @@ export function repeatReturns(p: Processing, clusterId: number): void {
   for (const [key] of moves.slice(0, REOPENED_MAX)) p.emit('INSTANCE_MOVE', 'JOB_RETURNED', key, {});
 }
 
-/** The returned jobs with the counters of the target. None before its verdict. */
+/** The returned jobs with their keys at the target. Empty until the target has confirmed the move and named those keys. */
 export function returnsForTarget({ returnedJobs, keys, otherKey }: Move): Move['returnedJobs'] {
   if (otherKey < 0n || returnedJobs.length === 0) return [];
   const counters = new Map(keys.map((pair) => [pair.key, counterOfKey(pair.otherKey)]));

@@ -1,4 +1,11 @@
-/** A move at its source: the instance is frozen and sent, and then ends here or runs again. */
+/**
+ * The source's side of a move. A move takes a running root instance, with all that it has called, from a source partition to a target
+ * partition, where it gets new keys.
+ *
+ * The phases: WAITING while the instance still runs; SEALED when its rows have left their tables and were sent, so that it is frozen; MOVED
+ * when the target's answer, its verdict, is positive; SETTLED when no subscription has the old address. After a refusal the instance runs
+ * here again. Requests are repeated until they are answered.
+ */
 
 import { counterOfKey, wireKey } from '../../../protocol/key.ts';
 import { saysCalledOff } from '../../../protocol/legacy-texts.ts';
@@ -76,7 +83,7 @@ export function cancelMove(p: Processing, { key }: Command): Rejection | undefin
   return askTarget(p, known.value, false);
 }
 
-/** Thaws an instance that is to be canceled, if its move cannot end. A copy at the target then keeps the lost cluster from returning. */
+/** Thaws an instance that a client cancels, if its move is stuck on a lost cluster. If that has a copy, it is not let back in with it. */
 export function releaseStranded(p: Processing, rootKey: number): void {
   const row = moveOfRoot(p, rootKey);
   if (row?.phase === 'SEALED' && isStranded(p, row.value)) release(p, row, CANCELED);
@@ -145,7 +152,7 @@ function seal(p: Processing, row: DepartureRow, due: Move): undefined {
   const root = rootOfMove(p, row.value.processInstanceKey);
   if (root === undefined) return refuse(p, row, obstacle('ENDED', 'it has ended before it could move'));
   if (due.obstacle !== 'NONE') return refuse(p, row, obstacle(due.obstacle, due.reason));
-  // See `follow-ups.ts`.
+  // The move was postponed since this command became due, so follow-up commands of the instance may be behind it in the log.
   if (due.attempt !== row.sent.retries) return hasTimeLeft ? undefined : refuse(p, row, busy('it runs without a pause'));
   // The list or the routing may have changed since the start.
   const target = chooseTarget(p, root, row.value);
@@ -162,7 +169,7 @@ function seal(p: Processing, row: DepartureRow, due: Move): undefined {
   askTarget(p, move, true);
 }
 
-/** Without the rows, the target repeats its verdict, or refuses. */
+/** Sends IMPORT to the target. Without the rows, the target repeats its earlier verdict, or refuses if it has none. */
 function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
   const { clusterId, partitionId, moveKey, keys } = move;
   const firstUnsettled = p.state.moves.firstOpenTo(targetOf(move)) ?? 0;
@@ -237,7 +244,7 @@ function keyOf({ moveKey }: Move): number {
   return counterOfKey(moveKey);
 }
 
-/** Of several callers, the newest one gets the end. The one before it is told to ask again. */
+/** Lets the caller wait for the end of a move. Only the newest caller waits; the one before it is told to ask again. */
 function awaitEnd(p: Processing, row: Pick<DepartureRow, 'phase' | 'value'>): undefined {
   if (hasLeft(row)) return answer(p, 'MOVED', row.value);
   if (p.command.requestId === 0) return;

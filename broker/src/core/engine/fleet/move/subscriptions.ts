@@ -1,6 +1,9 @@
 /**
- * The message subscriptions of a moving instance stay open, and only change their address. The source answers no offer for
- * them, so the partition of the message keeps it, and makes it again to the target.
+ * Keeps the message subscriptions of an instance open while it moves from a source to a target partition: they only change their address.
+ * The partition of a message offers it to a subscription, and the partition of the waiting element takes or rejects it. The source answers
+ * no offer for a moving instance, so the partition of the message keeps the offer, and makes it again to the target.
+ *
+ * In a fleet, a subscription has an original row for its own cluster, and a copy for each other cluster that may receive the message.
  */
 import { entryOf } from '../../../protocol/fleet-list.ts';
 import { clustersAway, counterOfKey, NO_KEY, PARTITIONS_PER_CLUSTER, wireKey } from '../../../protocol/key.ts';
@@ -17,7 +20,7 @@ import { firstCreating, sendSubscription, subscriptionRequest } from '../../rout
 
 type Entry = InstanceRows['subscriptions'][number];
 
-/** At the source: the target needs a row of each subscription, although it may be no place of the key. */
+/** At the source: opens copies in the target cluster even for keys whose messages it does not get, because they become the originals. */
 export function subscribeAtTarget(p: Processing, clusterId: number, { subscriptions }: InstanceRows): void {
   const target = p.state.linkedClusters.get(clusterId);
   if (target === undefined || target.phase === 'LEAVING' || target.rivals === 0) return;
@@ -45,7 +48,7 @@ export function adoptSubscriptions(p: Processing, source: number, before: Instan
   });
 }
 
-/** These are ordinary requests to open a subscription, so they are repeated until they are answered. */
+/** Asks the partitions of the messages for the new address. These are ordinary CREATE requests, so they are repeated until answered. */
 export function requestReaddressing(p: Processing, rows: InstanceRows): void {
   for (const { key, value } of rows.subscriptions) {
     p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING', key, value);
@@ -58,7 +61,8 @@ export function requestReaddressing(p: Processing, rows: InstanceRows): void {
 export function isReaddressing(p: Processing, key: number): boolean {
   const row = p.state.processMessageSubscriptions.get(key);
   if (row?.state !== 'CREATED') return row !== undefined;
-  // A promotion deletes the copies that would readdress. The source must keep its addresses until the new ones are open.
+  // A restore or promotion of a cluster deletes the copies that would change the address. The source must keep its own until new ones are
+  // open.
   const renewed = p.state.linkedClusters.all.filter(({ isRolledBack }) => isRolledBack);
   if (renewed.length === 0 || row.value.originalKey >= 0) return false;
   return renewed.some(({ phase }) => phase === 'LEAVING') || unconfirmedPartitions(p, key).length > 0;
@@ -73,8 +77,9 @@ export function reopenSubscriptions(p: Processing, rows: InstanceRows): void {
 }
 
 /**
- * At the source, after a release. The target may have readdressed a subscription, and the partition of the message never opens an
- * ended key again. So each moves to a new key, which also takes over an offer that waits under the former one.
+ * At the source, after it has taken the instance back without an answer of the target. The target may have changed the address of a
+ * subscription, and the partition of the message never reopens a subscription key that has ended. So each subscription gets a new key,
+ * which also takes over an offer that waits under the former one.
  */
 export function subscribeUnderNewKeys(p: Processing, rows: InstanceRows): void {
   const newKeys = new Map(rows.subscriptions.map(({ key }) => [key, p.nextKey()]));
@@ -115,7 +120,7 @@ export function readdress(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>)
   const key = p.state.messageSubscriptions.keyOf({ subscriptionKey, elementInstanceKey, messageName });
   if (key === undefined) return false;
   const row = p.state.messageSubscriptions.table.known(key);
-  // After a change of the routing, a row without an offer, or with a held one, may be on its way to another partition.
+  // After a change of the routing, the row may be on its way to another partition, unless an offer to a reachable cluster is open.
   const awaitsAnswer = row.state === 'CORRELATING' && !isPairingOver(p, row.value.subscriptionKey, row.value.pairing);
   if (!awaitsAnswer && !decides(p, request.correlationKey)) return false;
   const { messageKey, variables, offer, revision, bpmnProcessId, isShared } = row.value;
@@ -127,7 +132,7 @@ export function readdress(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>)
   return true;
 }
 
-/** At the source: whether an offer is for a subscription that is frozen or has left. The target hears who has made it. */
+/** At the source: whether an offer must stay unanswered because its instance is frozen or has left. The target is told who made it. */
 export function withholdAnswer(p: Processing, offer: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>): boolean {
   // Subscriptions of version 0.1 are known by their element.
   const row = p.state.moves.departureOf(offer.subscriptionKey < 0 ? offer.elementInstanceKey : offer.subscriptionKey);
@@ -139,8 +144,8 @@ export function withholdAnswer(p: Processing, offer: Value<'PROCESS_MESSAGE_SUBS
 }
 
 /**
- * At the target: sends its request to the partition that has made an offer. While the routing changes, the new partition of
- * a correlation key waits for the former one, and that waits for the answer to its offer.
+ * At the target: sends its request for the new address also to the partition that has made an offer to the old one. Otherwise a change of
+ * the routing would deadlock: the key's new partition waits for the former one, which waits for the answer to its offer.
  */
 export function remind(p: Processing, { key, value: { otherKey: messageKey } }: RecordOf<'INSTANCE_MOVE'>): undefined {
   const row = p.state.processMessageSubscriptions.get(key);

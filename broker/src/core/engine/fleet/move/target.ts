@@ -1,4 +1,8 @@
-/** A move at its target: it takes the instance or refuses it, once and for ever. */
+/**
+ * The target's side of a move. A move takes a running root instance, with all that it has called, from a source partition to a target
+ * partition, where it gets new keys. The target takes the instance or refuses it. It stores that verdict, so every repeat of the request
+ * gets the same one.
+ */
 import { counterOfKey, partitionOfKey, wireKey } from '../../../protocol/key.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import { instanceMove } from '../../../protocol/values/instance-move.ts';
@@ -38,7 +42,7 @@ function decide(p: Processing, sent: Move): Move {
   return p.emit('INSTANCE_MOVE', 'DECLINED', -1, { moveKey, firstUnsettled, ...refusal }).value;
 }
 
-/** Mostly the request is only late. But a source that was restored from a backup waits for a verdict that it has had before. */
+/** Answers a request whose verdict is forgotten. Mostly it is only late, but a source restored from a backup needs the verdict again. */
 function recall(p: Processing, { moveKey, keys }: Move): Move {
   const { moves } = p.state;
   const asked = new Set(keys.map(({ key }) => wireKey(partitionOfKey(moveKey), key)));
@@ -58,7 +62,7 @@ function arrive(p: Processing, request: Move): Move {
     ...numbered,
     jobs: adoptJobs(numbered, source, p.config.deploymentPartition),
     subscriptions: adoptSubscriptions(p, source, request.rows, numbered),
-    // Requests stay at the source.
+    // Request ids and waiting callers stay at the source.
     creations: numbered.creations.map((row) => ({ ...row, value: { ...row.value, requestId: '', awaitedBy: 0, fetchVariables: [] } })),
     formerKeys: numbered.elements.length === 0 ? [] : [{ key: processInstanceKey, pairs: formerKeysOf(numbered, keys), leased }],
     schedules: adoptSchedules(p, numbered),

@@ -1,11 +1,18 @@
-/** A partition's side of permits. The functions change its holdings, and return what the lender must be told. */
+/**
+ * A partition's side of borrowing permits. A permit is the right to activate one job under a limit: a slot of its concurrency and a start
+ * of its rate. Partition 1, the lender, lends permits to all partitions. A bucket is the set of jobs that a limit counts together: those
+ * with the same value of the limit's key expression.
+ *
+ * A holding is what this partition has borrowed for one bucket. The functions change the holdings, and return the notes, the messages for
+ * the lender.
+ */
 import type { Holding, PermitNote } from '../../../protocol/values/job-limit.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { type Bucket, beyondReserve, missingPermits, NO_HOLDING, usablePermits } from '../../state/job-buckets.ts';
 import { bucketName, keyRevisionOf, type Limit } from '../../state/job-limits.ts';
 import { NOTES_MAX, noteOf } from './link.ts';
 
-/** Asks for those of these buckets that have waiting jobs and no usable permit. */
+/** Requests permits for those of these buckets that have waiting jobs and no usable permit. */
 export function ask(p: Processing, names: Iterable<string>): PermitNote[] {
   const buckets = [...names].map((name) => p.state.jobs.lanes.bucket(name));
   const needy = buckets.filter((bucket) => usablePermits(bucket) === 0 && missingPermits(bucket) > 0);
@@ -19,7 +26,9 @@ export function returnDue(p: Processing): PermitNote[] {
   return giveBack(p, buckets, ({ holding, waiting }) => Math.min(holding.wanted, waiting));
 }
 
-/** Claims slots for the jobs that ran before this revision of a limit. The lender waits for that. */
+/**
+ * Adopts a new revision of a limit: claims slots for the jobs that are running already. The lender lends nothing until all have done so.
+ */
 export function adopt(p: Processing, limit: Limit): PermitNote[] {
   if (limit.concurrency === 0) return [];
   const busy = [...p.state.jobs.lanes.buckets()].filter((bucket) => bucket.limit === limit && bucket.running > 0);
@@ -65,7 +74,7 @@ export function takeGrants(p: Processing, notes: readonly PermitNote[]): void {
   change(p, holdings);
 }
 
-/** Keeps only the slots of running jobs. */
+/** Returns all permits of the buckets except the slots of running jobs, and says how many each wants. */
 function giveBack(p: Processing, buckets: readonly Bucket[], wantedOf: (bucket: Bucket) => number): PermitNote[] {
   const holdings: Holding[] = [];
   const notes = buckets.map((bucket) => {

@@ -1,4 +1,8 @@
-/** Brings notes from a borrower to the lender and back. The partition of the lender borrows within the step. */
+/**
+ * Routes notes, the requests and grants of permits, between a borrowing partition and the lender. A permit is the right to activate one job
+ * under a limit: a slot of its concurrency and a start of its rate. Partition 1, the lender, lends permits to all partitions. When the
+ * lender's own partition borrows, no message is sent: the exchange happens within the engine step.
+ */
 import { LENDER_PARTITION_ID, type PermitNote } from '../../../protocol/values/job-limit.ts';
 import type { Processing } from '../../processing/processing.ts';
 import { takeGrants } from './borrower.ts';

@@ -1,4 +1,7 @@
-/** Divides a limit among the clusters of a fleet. Clusters lend each other nothing, so each enforces its share also when it is cut off. */
+/**
+ * Divides the concurrency and rate limit of a job type among the clusters of a fleet. Clusters lend each other nothing, so each enforces
+ * its share also when it is cut off.
+ */
 import type { FleetList } from '../../../protocol/fleet-list.ts';
 import { type Rejection, rejection } from '../../../protocol/record.ts';
 import type { Processing } from '../../processing/processing.ts';
@@ -17,12 +20,12 @@ function sharersOf(list: FleetList | undefined): readonly number[] {
   return list?.clusters.flatMap(({ id, isForeign }) => (isForeign ? [] : id)) ?? [];
 }
 
-/** What this cluster enforces. The slots that are left over go to the lowest ids. */
+/** The part of a limit that this cluster enforces. The remainder of the division goes to the clusters with the lowest ids. */
 export function shareOf(p: Processing, { concurrency, ratePeriodMs, isDivided }: LimitTerms): Limit['whole'] {
   const sharers = isDivided ? sharersOf(p.state.fleet.list) : [];
   const rank = sharers.indexOf(clusterIdOf(p.config));
   if (rank < 0) return { concurrency, ratePeriodMs };
-  // A limit and a list can reach a cluster at the same time, each checked without the other. 0 would mean no limit.
+  // At least 1, because 0 would mean no limit. A limit and a list of clusters that were checked separately could give 0.
   const slots = concurrency === 0 ? 0 : Math.max(1, Math.ceil((concurrency - rank) / sharers.length));
   return { concurrency: slots, ratePeriodMs: ratePeriodMs * sharers.length };
 }

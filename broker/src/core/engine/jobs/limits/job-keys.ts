@@ -1,4 +1,7 @@
-/** Gives jobs their buckets: the value that the expression of their limit has in the scope of their element. */
+/**
+ * Assigns jobs to the buckets of a concurrency or rate limit. A bucket is the set of jobs that a limit counts together: those with the same
+ * value of the limit's key expression. That expression, `by`, is evaluated in the scope of the job's element.
+ */
 import { compileExpression, type Expression } from '../../../feel/expression.ts';
 import { toJson } from '../../../feel/json.ts';
 import { Budget } from '../../../feel/run.ts';

@@ -1,4 +1,11 @@
-/** Decides which waiting jobs a worker gets: tenants in turn, and under a limit the keys in turn, as far as there are permits. */
+/**
+ * Decides which waiting jobs a worker gets: tenants take turns, and under a limit so do its buckets, as far as they have permits.
+ *
+ * A bucket is the set of jobs that a limit counts together: those with the same value of the limit's key expression. A permit is the right
+ * to activate one job under a limit: a slot of its concurrency and a start of its rate. Partition 1, the lender, lends permits to all
+ * partitions. Jobs under a limit or in a named queue wait in lanes, one for each tenant, bucket and priority. All others wait in the plain
+ * queue of their type.
+ */
 import type { Processing } from '../../processing/processing.ts';
 import { existing } from '../../state/existing.ts';
 import { type Bucket, missingPermits, usablePermits } from '../../state/job-buckets.ts';
@@ -38,7 +45,7 @@ export function offeredJobs({ jobs, timeline, suspensions }: State, tenantId: st
 export function selectJobs(p: Processing, type: string, tenantIds: readonly string[], max: number): Selection {
   const { jobs, jobLimits } = p.state;
   const limit = jobLimits.get(type);
-  // Until all jobs are in their places, the next one in turn is not known.
+  // After a limit has changed, the next job is not known until all jobs have moved to their new lanes.
   if (jobs.lanes.isUsed && !moveJobs(p, limit, type, tenantIds)) return { keys: [], buckets: [], isPending: true };
   if (limit !== undefined) return selectFromLanes(p, type, tenantIds, max);
   const queues = tenantIds.map((tenantId) => jobs.queue.first(tenantId, type, max));
@@ -46,14 +53,14 @@ export function selectJobs(p: Processing, type: string, tenantIds: readonly stri
   if (!jobs.lanes.isUsed || tenantIds.every((tenantId) => jobs.lanes.turnsOf(tenantId, type).length === 0))
     return { keys: plain, buckets: [], isPending: false };
   const { keys, buckets, isPending } = selectFromLanes(p, type, tenantIds, max);
-  // The older job begins, or a worker that asks for one at a time would serve only one side.
+  // Plain queue and lanes alternate. The side with the older job begins, or a worker that takes one job at a time would serve only one.
   const placeOf = ([key = -1]: readonly number[]): number => jobs.get(key)?.givenBack?.place ?? key;
   const sides = keys.length > 0 && plain.length > 0 && placeOf(keys) < placeOf(plain) ? [keys, plain] : [plain, keys];
   return { keys: inTurn(sides, max), buckets, isPending };
 }
 
 function selectFromLanes(p: Processing, type: string, tenantIds: readonly string[], max: number): Selection {
-  // Otherwise a busy worker would take each slot again before another partition gets it.
+  // Due permits go back first. Otherwise a busy worker would take each slot again before another partition gets it.
   sendToLender(p, returnDue(p));
   const queues = tenantIds.flatMap((tenantId) => {
     const places = servedTurns(p.state, tenantId, type).flatMap((turns) => turns.first() ?? []);
@@ -85,7 +92,7 @@ function inTurn(queues: readonly (readonly number[])[], max: number): readonly n
   return keys.slice(0, max);
 }
 
-/** Moves some jobs that wait where they would under an earlier limit, or without one. Returns whether none is left. */
+/** Moves some of the jobs that are still queued as an earlier limit, or none, required. Returns whether none is left to move. */
 function moveJobs(p: Processing, limit: Limit | undefined, type: string, tenantIds: readonly string[]): boolean {
   const { jobs, jobLimits } = p.state;
   let room = MOVED_MAX;
@@ -106,7 +113,7 @@ function moveJobs(p: Processing, limit: Limit | undefined, type: string, tenantI
   return true;
 }
 
-/** Returns the lane of each job, and the buckets that it has taken from or that lack permits. */
+/** Plays the turns through. Returns the lane of each job to activate, and the buckets that were used or lack permits. */
 function plan(
   queues: readonly Turns[],
   max: number,

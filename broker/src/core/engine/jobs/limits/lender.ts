@@ -1,4 +1,12 @@
-/** The lender's side of permits. The slots that all partitions have of a bucket never add up to more than its concurrency. */
+/**
+ * The lender's side of permits. A permit is the right to activate one job under a limit: a slot of its concurrency and a start of its rate.
+ * Partition 1, the lender, lends permits to all partitions. A bucket is the set of jobs that a limit counts together: those with the same
+ * value of the limit's key expression. The slots that all partitions have of a bucket never add up to more than its concurrency.
+ *
+ * A pool is the lender's record of one bucket, with a share for each borrower. A reserve is a number of slots of every bucket that each
+ * partition may use without asking; a bucket is pooled when its reserves are turned into lent slots, so that they can be recalled. A
+ * partition adopts a new revision of a limit by reporting its running jobs. Rates follow the generic cell rate algorithm (`arrivalUs`).
+ */
 import type { PermitNote, Pool } from '../../../protocol/values/job-limit.ts';
 import type { Processing } from '../../processing/processing.ts';
 import type { Limit } from '../../state/job-limits.ts';
@@ -68,7 +76,7 @@ export function openReserves(p: Processing, adoption: PermitNote): Grants {
   return grants;
 }
 
-/** Up to half of the slots stay with the lender, because pooling costs a message to every partition. */
+/** The reserve of each partition. Up to half of the slots stay with the lender, because pooling costs a message to every partition. */
 function reserveOf({ concurrency, rateCount, by, partitionCount }: Limit): number {
   if (rateCount > 0 || concurrency < partitionCount) return 0;
   if (partitionCount === 1) return concurrency;
@@ -114,7 +122,7 @@ function serve(p: Processing, drafts: readonly Draft[]): Grants {
         const notes = grants.get(share.partitionId) ?? [];
         grants.set(share.partitionId, notes);
         const slots = hasSwitched && isPooled ? limit.reserve : 0;
-        // A partition without a reserve would never hear that the pooling has ended.
+        // A partition that was added later has no reserve. It is not told of the pooling, because it would never hear that it has ended.
         const lacksReserve = isPooled && share.partitionId <= limit.partitionCount;
         notes.push(noteOf(limit, bucket, { granted: granted.get(share) ?? 0, slots, isRecalled, isPooled: lacksReserve }));
       }

@@ -1,10 +1,10 @@
-/** Tells how much of each limit one partition uses. */
+/** Reports how many jobs run and wait on this partition under each concurrency or rate limit of a job type. */
 import { LISTED_KEYS_MAX, type LimitUse } from '../../../protocol/values/job-limit.ts';
 import { keyOfBucket, type Limit } from '../../state/job-limits.ts';
 import type { State } from '../../state/state.ts';
 import { termsOf } from './fleet-share.ts';
 
-/** All limits, sorted by job type. With a `type`: only that one, with its keys. */
+/** All limits, sorted by job type. With a `type`: only that one, with the busiest values of its key expression. */
 export function limitUse(state: State, type = ''): LimitUse[] {
   const limits = state.jobLimits.all().filter((limit) => type === '' || limit.type === type);
   const queued = limits.length === 0 ? undefined : state.jobs.queue.countsByType();

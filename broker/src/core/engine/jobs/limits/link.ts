@@ -1,6 +1,6 @@
 /**
- * Carries notes about permits between a partition and the lender, each once and in order (go-back-N). Acknowledgements
- * travel with the messages of the other direction.
+ * A reliable channel between a partition and partition 1, which lends the permits to run jobs under a limit. It carries notes (requests,
+ * grants and returns of permits) exactly once and in order, by go-back-N. Acknowledgements travel with the messages of the other direction.
  */
 import type { Value } from '../../../protocol/value-types.ts';
 import type { PermitNote } from '../../../protocol/values/job-limit.ts';
