@@ -65,7 +65,8 @@ const newType = (): string => `type-${++types}`;
 /** The members of the latest record of a job, with those of its run. Which options were left unset is no option. */
 async function jobOf(type: string): Promise<Members> {
   await broker.untilIdle();
-  const { value } = (await broker.records()).findLast((one) => one.valueType === 'JOB' && one.value['type'] === type)!;
+  const value = (await broker.records()).findLast((one) => one.valueType === 'JOB' && one.value['type'] === type)?.value;
+  if (value === undefined) throw new Error('Expected a job, but none was started: does this path refuse the option?');
   return { ...value, ...(value['run'] as Members), run: undefined, unsetOptions: undefined };
 }
 
