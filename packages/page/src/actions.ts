@@ -1,12 +1,14 @@
-/** The commands that the page sends. Each rejects with the reason of the broker. */
+/**
+ * The commands that the web page sends to the broker's REST API. If the broker refuses one, its promise rejects with the broker's reason.
+ */
 import { command, type Item } from './api.ts';
 
-/** New tries that a failed job gets. */
+/** The retries that a failed job gets when its incident is resolved from the page. */
 export const NEW_TRIES = 3;
 
 type Incident = Pick<Item<'incidents'>, 'incidentKey' | 'jobKey' | 'errorType'>;
 
-/** Tries the step again. A job without retries needs new ones first. */
+/** Resolves an incident, so that its element is tried again. A job without retries needs new ones first. */
 export async function retry({ incidentKey, jobKey, errorType }: Incident): Promise<void> {
   if (jobKey !== null && errorType === 'JOB_NO_RETRIES') await command('PATCH', `/jobs/${jobKey}`, { changeset: { retries: NEW_TRIES } });
   await command('POST', `/incidents/${incidentKey}/resolution`, {});
@@ -66,7 +68,7 @@ export interface Migration {
   readonly mappingInstructions: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
 }
 
-/** Goes on with an instance in another process definition. */
+/** Migrates an instance to another process definition. */
 export async function migrate(processInstanceKey: string, migration: Migration): Promise<void> {
   await command('POST', `/process-instances/${processInstanceKey}/migration`, migration);
 }
@@ -84,7 +86,7 @@ export async function move(processInstanceKey: string, elementInstanceKey: strin
   });
 }
 
-/** Gives a user task to a person. An empty name takes it back. */
+/** Assigns a user task to a person. An empty name unassigns it. */
 export async function assignUserTask(userTaskKey: string, assignee: string): Promise<void> {
   if (assignee === '') await command('DELETE', `/user-tasks/${userTaskKey}/assignee`, {});
   else await command('POST', `/user-tasks/${userTaskKey}/assignment`, { assignee });

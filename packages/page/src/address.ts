@@ -1,7 +1,7 @@
-/** The address of the page: it says which view is shown, and holds the filters of that view. */
+/** The page's router. The URL (`address`) says which view is shown, and its query string holds the filters of that view. */
 import { signal } from '@preact/signals';
 
-/** The values behind the question mark, by name. */
+/** The parameters of the URL's query string, by name. */
 export type Query = Readonly<Record<string, string | undefined>>;
 
 interface Address {
@@ -30,13 +30,13 @@ export const address = signal(read());
 
 addEventListener('popstate', () => (address.value = read()));
 
-/** Returns the address of a view. Empty values are left out. */
+/** Returns the URL of a view. Empty values are left out. */
 export function link(path: string, query: Query = {}): string {
   const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined && entry[1] !== '');
   return given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`;
 }
 
-/** Shows another view. With `pushState`, the browser's way back leads to the present one. */
+/** Shows another view. With `pushState`, the browser's Back button returns to the current one. */
 export function go(to: string, how: 'pushState' | 'replaceState' = 'pushState'): void {
   const isOtherView = new URL(to, location.href).pathname !== location.pathname;
   history[how](null, '', to);

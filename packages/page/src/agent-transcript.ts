@@ -1,4 +1,7 @@
-/** Reads the variable `agentContext` into turns. Anybody can write a variable, so nothing about its shape is taken for granted. */
+/**
+ * Parses the conversation of an AI agent, which it stores in the variable `agentContext`, into turns for display. A long conversation is
+ * split over several variables, its *parts*. Anybody can write a variable, so nothing about its shape is taken for granted.
+ */
 import { jsonWithAllDigits, longNumbersIn, parseWithAllDigits } from './long-numbers.ts';
 
 export interface Tokens {

@@ -1,4 +1,7 @@
-/** Sends queries and commands to the broker that served the page. */
+/**
+ * Sends the web page's queries and commands to the broker that served it. Queries read the *history*, a database that follows the broker's
+ * log with a short delay.
+ */
 
 import { decodeStoredXml } from '../../../broker/src/core/model/xml/xml-encoding.ts';
 import { withoutCommand } from '../../../broker/src/core/protocol/rejection-prefix.ts';
@@ -41,13 +44,18 @@ export class NoConnection extends Error {
   override readonly name = 'NoConnection';
 }
 
-/** Where the commands of this page were written, by partition. Queries wait until the history has them. */
+/**
+ * The log positions of this page's latest commands, by partition. Queries wait until the history has reached them (read your own writes).
+ */
 const written = new Map<string, bigint>();
 
-/** The page shows each place of a moved instance by itself, with links between them. */
+/**
+ * An instance gets a new key when it moves to another partition. This header keeps the broker from following such moves, because the page
+ * shows each key by itself, with links between them.
+ */
 const AS_WRITTEN = { 'millrace-follow-moves': 'false' };
 
-/** A server in front of the broker answers so when it cannot reach it. The broker's own errors are problem documents. */
+/** Whether the response is from a load balancer that cannot reach the broker. The broker's own errors are problem documents (RFC 9457). */
 function isOfLoadBalancer({ status, headers }: Response): boolean {
   return [502, 503, 504].includes(status) && headers.get('content-type')?.startsWith('application/problem+json') !== true;
 }
@@ -55,7 +63,7 @@ function isOfLoadBalancer({ status, headers }: Response): boolean {
 async function send(method: string, path: string, body: unknown, headers: Readonly<Record<string, string>>): Promise<Response> {
   const isForm = body instanceof FormData;
   const content = body === undefined ? {} : { body: isForm || typeof body === 'string' ? body : JSON.stringify(body) };
-  // The browser writes the type of a form itself, with its border between the parts.
+  // For a form, the browser sets the content type itself, because it must include the multipart boundary.
   const type = isForm ? {} : { 'content-type': 'application/json' };
   // A page of another site cannot send this header, so the broker can tell that the request is ours.
   const all = { ...type, ...headers, 'x-requested-with': 'millrace', 'millrace-partial': 'true', ...AS_WRITTEN };
@@ -96,7 +104,7 @@ interface Asked {
 /** What the broker answers to one of several queries. */
 type Answered = Freshness & { readonly problem?: { readonly status: number; readonly detail: string } };
 
-/** Queries of this moment. They go out together, because each request keeps the browser busy for 6 ms. */
+/** The queries that were made in the current task. They go out in one request, because each request keeps the browser busy for 6 ms. */
 let asked: Asked[] = [];
 
 function ask<T extends Freshness>(kind: 'search' | 'statistics', name: string, about: object): Promise<T> {
@@ -142,7 +150,7 @@ async function answersAfter(positions: string, queries: readonly Asked['query'][
 /** Returns the items of a collection that match. */
 export async function search<C extends CollectionName>(collection: C, { fullValues, ...about }: Search<C>): Promise<Page<C>> {
   if (fullValues !== true) return await ask('search', collection, about);
-  // The address asks for whole values, so such a search cannot share a request with others.
+  // Untruncated values are requested by a parameter of the URL, so such a search cannot share a request with others.
   const response = await send('POST', `/millrace/v1/search/${collection}?truncateValues=false`, about, {});
   if (!response.ok) throw await refusalOf(response);
   return (await response.json()) as Page<C>;
@@ -156,10 +164,7 @@ export async function statistics<S extends keyof Statistics>(
   return (await ask<Freshness & { readonly items: readonly Statistics[S]['item'][] }>('statistics', name, about)).items;
 }
 
-/**
- * Sends a command. A text is a body that is already JSON. Rejects with a {@link Refusal} that has
- * the reason of the broker.
- */
+/** Sends a command. A string `body` is already JSON. Rejects with a {@link Refusal} that has the reason of the broker. */
 export function command(method: string, path: string, body: object | string): Promise<Readonly<Record<string, unknown>>> {
   return change(method, `/v2${path}`, body);
 }
@@ -180,13 +185,13 @@ async function change(method: string, path: string, body: object | string): Prom
   return text === '' ? {} : (JSON.parse(text) as Readonly<Record<string, unknown>>);
 }
 
-/** Ends the session here, and leads to the issuer, which ends its own. */
+/** Ends the session at the broker, and then goes to the identity provider, which ends its own session. */
 export async function signOut(): Promise<void> {
   const { location: next } = await change('POST', '/auth/sign-out', {});
   location.assign(String(next));
 }
 
-/** Reads the answer to a query that has only an address. */
+/** Sends a GET request, and parses its response. */
 export async function read<T>(path: string, parse: (text: string) => unknown = JSON.parse): Promise<T> {
   const response = await send('GET', path, undefined, {});
   if (!response.ok) throw await refusalOf(response);
@@ -223,13 +228,15 @@ export async function fleetOf(isLocal: boolean): Promise<Fleet> {
 
 let askedKind: Promise<unknown> | undefined;
 
-/** Says what has served the page. It asks only until that is known. */
+/**
+ * Says whether a proxy, a broker of a fleet of clusters, or a broker without a fleet has served the page. It asks only until that is known.
+ */
 export async function serverKind(): Promise<typeof server.value> {
   if (server.peek() === undefined) await (askedKind ??= fleetOf(true).finally(() => (askedKind = undefined)));
   return server.peek();
 }
 
-/** Searches by the one route that the permission `tasks` allows for it. */
+/** Searches user tasks by their own REST route, the only search that a person with just the permission `tasks` may use. */
 export async function searchUserTasks(about: Search<'userTasks'>): Promise<Pick<Page<'userTasks'>, 'items' | 'totalItems'>> {
   const after = [...written];
   const headers = after.length === 0 ? {} : { 'millrace-after': after.map((entry) => entry.join('=')).join(',') };

@@ -1,6 +1,6 @@
 /**
- * Actions with many instances or incidents. The broker works on them, also when this page is closed. What
- * they act on is fixed when they begin.
+ * Starts and lists batch operations: actions on many instances or incidents. The broker carries them out, even when this page is closed.
+ * The items of an operation are fixed when it begins.
  */
 import { signal } from '@preact/signals';
 import { type Filter, type Item, ownCommand, search } from './api.ts';
@@ -11,22 +11,22 @@ export const ITEMS_PER_S = 50;
 
 export type Batch = Item<'batchOperations'>;
 
-/** What to do, and with what. Either instances or incidents. */
+/** The request for a batch operation. It selects either instances or incidents. */
 export interface Wanted {
   readonly type: Batch['batchOperationType'];
   readonly instances?: Filter<'processInstances'>;
   readonly incidents?: Filter<'incidents'>;
   readonly incidentKeys?: readonly string[];
-  /** Only the first ones. */
+  /** Act on at most so many of the matches. */
   readonly limit?: number;
-  /** What belongs to the type. `label`: what people call the items. */
+  /** The parameters of the operation type. Its member `label` describes the items for people. */
   readonly plan?: object;
 }
 
-/** What a dialog shows, and what its button then acts on. */
+/** A count for a confirmation dialog, and the request that its button then sends. */
 export interface Counted {
   readonly n: number;
-  /** It leaves out what matches only later. */
+  /** The request, narrowed to what was counted, so that it leaves out items that begin to match later. */
   readonly wanted: Wanted;
 }
 
@@ -35,7 +35,7 @@ export async function counted({ instances, ...action }: Wanted): Promise<Counted
   const { total, itemKeys } = await ownCommand('/batch-operations', { ...action, instances, isPreview: true, withKeys: true });
   const [n, keys] = [Number(total), itemKeys as readonly string[] | undefined];
   if (keys === undefined) {
-    // The broker lists no keys for so many.
+    // There are too many for the broker to list their keys, so the request is limited by start date and count instead.
     const startDate = { ...(instances?.startDate as object | undefined), $lte: new Date(brokerNowMs()).toISOString() };
     return { n, wanted: { ...action, instances: { ...instances, startDate }, limit: n } };
   }
@@ -53,7 +53,7 @@ export async function beginToSet(wanted: Wanted, name: string, json: string): Pr
   await begin(`${JSON.stringify(wanted).slice(0, -1)},"plan":${plan}}`);
 }
 
-/** Lets the broker begin. A text is a request that is already JSON. */
+/** Starts a batch operation. A string is a request that is already JSON. */
 export async function begin(wanted: Wanted | string): Promise<void> {
   const { batchOperationKey } = await ownCommand('/batch-operations', wanted);
   begun.value = new Set([...begun.value, String(batchOperationKey)]);
@@ -67,7 +67,7 @@ export function forget({ batchOperationKey }: Batch): void {
 /** Operations that are shown at the same time. */
 const SHOWN_MAX = 10;
 
-/** What changes when another operation is to be shown. */
+/** A string that changes with the set of operations that this page has begun, so that a view knows when to ask again. */
 export function shownKey(): string {
   return [...begun.value].join();
 }
@@ -84,7 +84,7 @@ export async function shownBatches(): Promise<readonly Batch[]> {
   return (await search('batchOperations', about)).items;
 }
 
-/** Refused instances of a move that are named. They have different reasons, which those of other operations seldom have. */
+/** How many refused instances are shown for a move between clusters. Their reasons often differ; for other operations one is enough. */
 const REFUSED_MOVES_MAX = 5;
 
 /** Returns the first items of an operation that the broker has refused. */

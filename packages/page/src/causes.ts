@@ -1,4 +1,7 @@
-/** Why instances stand still: incidents, grouped by their error, or by element when one outage has several texts. */
+/**
+ * Groups open incidents into *causes*, which can be repaired together: by element and error, or only by element, for an outage that gives
+ * several error messages.
+ */
 import { acrossVersions, messageOf, together } from '../../../broker/src/summaries/error-groups.ts';
 import { link, type Query } from './address.ts';
 import { type Filter, type Statistics, search, statistics } from './api.ts';
@@ -40,11 +43,11 @@ export interface Cause
   readonly errors: readonly [ErrorGroup, ...ErrorGroup[]];
   /** The versions of the process that have these incidents. */
   readonly processDefinitionKeys: readonly string[];
-  /** The address where it is chosen. */
+  /** The URL of the incidents view with this cause selected. */
   readonly address: string;
 }
 
-/** Returns the address of a cause. */
+/** Returns the URL of a cause. */
 export function causeAddress(group: ErrorGroup, by: Grouping = 'error'): string {
   const { processDefinitionId, elementId, errorHashCode, errorType, tenantId } = group;
   const error = by === 'element' ? [] : [errorType, errorHashCode];
@@ -52,7 +55,7 @@ export function causeAddress(group: ErrorGroup, by: Grouping = 'error'): string 
   return link('/incidents', { by: by === 'element' ? by : undefined, group: parts.join(' ') });
 }
 
-/** Returns which cause an address chooses. It may name a version of the process by its key. */
+/** Returns which cause a URL chooses. It may name a version of the process by its key. */
 export function wantedCause({ by, group }: Query, groups: readonly ErrorGroup[]): string | undefined {
   if (group === undefined) return undefined;
   const [process, ...rest] = group.split(' ');
@@ -72,12 +75,12 @@ export function causesOf(groups: readonly ErrorGroup[], by: Grouping): readonly 
     .sort((left, right) => right.incidentCount - left.incidentCount);
 }
 
-/** Selects the incidents of the process and the time that an address has. */
+/** Selects the incidents of the process, the tenant and the time window that the URL's query names. */
 export function incidentFilter(query: Query): Filter<'incidents'> {
   return { processDefinitionId: query['process'], tenantId: query['tenant'], creationTime: timeCondition(query) };
 }
 
-/** Selects the open incidents that a cause has counted, within the filters of an address. */
+/** Selects the open incidents that a cause has counted, within the filters of a URL. */
 export function incidentsOf({ processDefinitionKeys, elementId, errors, lastCreationTime }: Cause, query: Query): Filter<'incidents'> {
   return {
     ...incidentFilter(query),

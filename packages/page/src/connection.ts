@@ -1,14 +1,20 @@
-/** Knows whether the broker answers, how far its history is behind, and when answers can have changed. */
+/**
+ * Tracks the page's connection to the broker: whether it answers, how far its history (the database behind all queries) lags, and when
+ * views should repeat their queries. The broker announces changes by server-sent events, and a timer covers the rest.
+ */
 
 import { signal } from '@preact/signals';
 import type { Freshness } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 import { brokerNowMs, ticks } from './broker-clock.ts';
 import { noteMissing, noteUnreached } from './fleet.ts';
 
-/** Counts up when answers can have changed. */
+/** Is incremented when answers may have changed. Views then repeat their queries. */
 export const changes = signal(0);
 
-/** How many changes of many runs this page is sending. The broker reads their runs where it answers the queries of views. */
+/**
+ * How many bulk actions on runs (enqueued jobs) this page is sending. The broker looks their runs up in the history, so views slow their
+ * own queries meanwhile.
+ */
 export const bulkChangesUnderWay = signal(0);
 
 interface Connection {
@@ -16,7 +22,7 @@ interface Connection {
   /** When the last answer came, milliseconds since 1970. */
   readonly answeredAtMs: number;
   readonly isLost: boolean;
-  /** Finished instances that ended before may be missing. */
+  /** The history may lack finished instances that ended before this time. Null: it is complete. */
   readonly completeSince: string | null;
 }
 
@@ -24,12 +30,15 @@ export const connection = signal<Connection>({ behindMs: 0, answeredAtMs: Date.n
 
 /** Answers are asked again at least this often, ms, also without an event: ages and lags grow by themselves. */
 export const REFRESH_MS = 5_000;
-/** The same for a view at rest, in multiples of that. A broker tells only of the changes of its own partitions. */
+/**
+ * A view at rest (see {@link isAtRest}) still asks again after so many of those periods, because a broker announces only the changes of its
+ * own partitions.
+ */
 const REFRESHES_AT_REST = 12;
 
-/** The view has a connection of its own, for the events of a run. */
+/** Whether the view has an event stream of its own, for the run that it shows. */
 export const followsRun = signal(false);
-/** The view is up to date, and an event will tell it when that ends. */
+/** Whether the view is up to date, and its own event stream will tell it of the next change. Periodic refreshes are then mostly skipped. */
 export const isAtRest = signal(false);
 
 export function noteAnswer({ behindMs, completeSince, missingClusters }: Freshness): void {
@@ -61,7 +70,8 @@ function listen(): void {
     changes.value++;
   });
   events.addEventListener('error', () => {
-    // A closed one got an answer, such as that there is no history. Queries get the reason, too.
+    // A closed stream means that the broker has answered with an error, such as that it has no history. That is no lost connection, and
+    // queries will show the reason.
     if (events?.readyState !== EventSource.CLOSED) noteLost();
   });
 }
@@ -83,7 +93,7 @@ export function follow(): void {
   }, REFRESH_MS);
 }
 
-/** Asks again from time to time, for a person who may not follow the changes. */
+/** Refreshes periodically instead, for a person who lacks the permission to subscribe to the changes. */
 export function poll(): void {
   const refresh = (): void => {
     if (!document.hidden) changes.value++;

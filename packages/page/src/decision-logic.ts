@@ -22,7 +22,7 @@ export interface DecisionTable {
   readonly rules: readonly Rule[];
 }
 
-/** A decision of another kind, such as a context, has neither. */
+/** The table or the literal expression of a decision. A decision of another kind, such as a context, has neither. */
 export interface DecisionLogic {
   readonly table: DecisionTable | undefined;
   readonly expression: string | undefined;

@@ -9,7 +9,7 @@ import { t } from './words.ts';
 
 export interface Element extends Comparable {
   readonly id: string;
-  /** The name in the diagram. Without one: see `unnamed`. */
+  /** The name in the diagram. An element without one gets its id, or a generic word such as "Gateway". */
   readonly name: string;
   /** The BPMN type without its prefix: `serviceTask`. */
   readonly type: string;
@@ -31,7 +31,10 @@ const known = signal<ReadonlyMap<string, Elements>>(new Map());
 /** The ids that modelers make, such as `Activity_0x8kq1z`. */
 const GENERATED_ID = /^[A-Z][A-Za-z]+_[0-9a-z]{1,7}$/;
 
-/** The id of an element without a name is shown only if it may tell a reader something. `type` is in any spelling. */
+/**
+ * The label of an element without a name: its id if that may tell a reader something, and otherwise a generic word. `type` may be spelled
+ * `startEvent` or `START_EVENT`.
+ */
 function unnamed(type: string, id: string): string {
   const kind = type.toLowerCase().replaceAll('_', '');
   if (kind === 'startevent') return t('Start event');
@@ -41,7 +44,7 @@ function unnamed(type: string, id: string): string {
   return t(kind === 'endevent' ? 'End event' : kind.endsWith('event') ? 'Event' : 'Activity');
 }
 
-/** `byId` has all nodes of the diagram. */
+/** The message or signal that a catching element waits for, if any. `byId` has all BPMN elements of the file. */
 function awaitedBy(element: globalThis.Element, byId: ReadonlyMap<string | null, globalThis.Element>): Comparable['awaited'] {
   if (!CATCHING.test(element.localName)) return undefined;
   for (const kind of ['message', 'signal'] as const) {
@@ -72,7 +75,7 @@ function elementsOf(xml: string): Elements {
   return new Map(found);
 }
 
-/** Returns the elements of process definitions, by the key of the definition. Those that are not there yet are missing. */
+/** Returns the elements of process definitions, by the key of the definition. Definitions that are still loading are missing. */
 export function useElements(processDefinitionKeys: readonly string[]): ReadonlyMap<string, Elements> {
   const wanted = [...new Set(processDefinitionKeys)].sort().join(' ');
   useEffect(() => {
@@ -86,7 +89,7 @@ export function useElements(processDefinitionKeys: readonly string[]): ReadonlyM
   return known.value;
 }
 
-/** Returns the elements of the process and version that an address names, by default of the latest version. */
+/** Returns the elements of the process and version that a URL names, by default of the latest version. */
 export function useElementsOfFilter({ process, tenant, version }: Query): Elements | undefined {
   const { value: key } = useAnswer(JSON.stringify([process, tenant, version]), async () => {
     if (process === undefined) return undefined;

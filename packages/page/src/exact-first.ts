@@ -1,9 +1,12 @@
-/** Lists the matches of a whole id before those that only begin with it, which could fill the page. */
+/**
+ * Orders search results so that exact matches of a business id come first. A search also matches by prefix, and those matches could
+ * otherwise fill the page.
+ */
 import type { Query } from './address.ts';
 import { type Page, search } from './api.ts';
 import { instanceFilter } from './instances.ts';
 
-/** The result has as many items as `found`. */
+/** Puts the items of `exact` first, without repeats. The result has as many items as `found`. */
 export function withExactFirst<Found extends { readonly items: readonly { readonly processInstanceKey: string }[] }>(
   found: Found,
   exact: Found | undefined,
@@ -12,7 +15,7 @@ export function withExactFirst<Found extends { readonly items: readonly { readon
   return { ...found, items: [...byKey.values()].slice(0, found.items.length) };
 }
 
-/** The newest come first, behind those whose business id is exactly the text of the search. */
+/** Lists instances: first those whose business id is exactly the search text, then the other matches, the newest first. */
 export async function listInstances(query: Query, limit: number): Promise<Page<'processInstances'>> {
   const { find, ...others } = query;
   const about = { sort: [{ field: 'startDate', order: 'DESC' }], page: { limit } } as const;

@@ -1,4 +1,7 @@
-/** Decides where a search leads: to the run that it names, to a list of runs, or to the instances. */
+/**
+ * Decides where the page's search box leads: to the one run (enqueued job) that the text names, to a list of runs, or to the list of
+ * instances.
+ */
 import { isJobDefinition } from '../../../broker/src/core/protocol/job-definition.ts';
 import { link } from './address.ts';
 import { listInstances } from './exact-first.ts';
@@ -8,7 +11,7 @@ import { nameOfRun, runsAddress, selectionOf } from './runs/selection.ts';
 /** Matches that are looked at. */
 const MATCHES_MAX = 50;
 
-/** `tenant`: of the view of runs, if the search is made there. */
+/** Returns the URL to go to. `atRuns` is set, with the view's tenant, if the search is made in the view of runs. */
 export async function addressOfSearch(find: string, atRuns: { readonly tenant: string | undefined } | undefined): Promise<string> {
   const fallback = link(atRuns ? '/runs' : '/instances', { ...atRuns, find });
   if (find === '') return fallback;
@@ -26,7 +29,7 @@ export async function addressOfSearch(find: string, atRuns: { readonly tenant: s
     const tagged = { tenantId: selection.tenantId, tags: [find] };
     return (await listRuns(tagged, 1)).items.length > 0 ? runsAddress(tagged) : fallback;
   } catch {
-    // That view asks again, and says what is wrong.
+    // The fallback view repeats the search, and shows the error.
     return fallback;
   }
 }

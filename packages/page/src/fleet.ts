@@ -1,4 +1,7 @@
-/** Knows whether a proxy has served the page, and which clusters are missing in what the page shows. */
+/**
+ * Knows whether the page was served by the proxy of a fleet (several clusters behind one address), and which clusters are missing from the
+ * data that the page shows.
+ */
 import { signal } from '@preact/signals';
 import type { MissingCluster } from '../../../broker/src/shell/downstream/read-model/queries.ts';
 
@@ -8,10 +11,12 @@ export const server = signal<'proxy' | 'member' | 'alone' | undefined>(undefined
 /** Ordered by id. */
 export const missingClusters = signal<readonly MissingCluster[]>([]);
 
-/** A cluster that an answer lacked is shown so long, ms. Each view asks again before that. */
+/** How long a cluster that an answer lacked stays listed as missing, in milliseconds. Each view repeats its queries before that. */
 const SHOWN_MS = 6_000;
 
-/** What the proxy says with each change. A cluster that it reaches can still be missing in an answer. */
+/**
+ * The clusters that the proxy cannot reach, from its latest change event. A cluster that it reaches can still be missing from an answer.
+ */
 let unreached: readonly MissingCluster[] = [];
 const inAnswers = new Map<number, { readonly missing: MissingCluster; readonly atMs: number }>();
 

@@ -1,4 +1,7 @@
-/** What stands around every view: the names of the views, the search, and how old the answers are. */
+/**
+ * The frame around every view of the page: the navigation, the search box, and notices about the connection and the age of the data. It
+ * also chooses the view from the URL.
+ */
 
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -32,7 +35,7 @@ import { Schedules } from './views/schedules.tsx';
 import { Tasks } from './views/tasks.tsx';
 import { clock, count, duration, t } from './words.ts';
 
-/** A smaller lag is not worth a figure, ms. */
+/** A smaller lag of the history behind the broker is shown as "Live", in milliseconds. */
 const LIVE_MS = 1_000;
 /** From here on the lag is a warning, ms. */
 const BEHIND_MS = 5_000;
@@ -50,7 +53,10 @@ const VIEWS = [
   ['clusters', 'Clusters'],
 ] as const;
 
-/** A proxy has no brokers of its own, and most clusters are in no fleet. */
+/**
+ * Whether the navigation has this view. A proxy in front of several clusters has no brokers of its own, and a lone cluster has no list of
+ * clusters.
+ */
 function isOffered(view: string): boolean {
   return view === 'clusters' ? server.value === 'proxy' || server.value === 'member' : view !== 'brokers' || server.value !== 'proxy';
 }

@@ -1,4 +1,4 @@
-/** Turns the filters in the address into a query about instances. */
+/** Turns the filters in the URL's query string into a search filter for process instances. */
 
 import { namesOfRun } from '../../../broker/src/core/protocol/job-definition.ts';
 import type { Query } from './address.ts';
@@ -21,7 +21,7 @@ const OF_STATE: Readonly<Record<State, InstanceFilter>> = {
 };
 
 const KEY = /^\d{10,19}$/;
-/** A variable has this value as a number, or as a text: one of the filters matches. */
+/** Filters for a variable that has this value, one for each JSON form: `12` may be a number or a string. */
 function variableFilters(name: string, value: string): readonly InstanceFilter[] {
   return variableTexts(value).map((text) => ({ variables: [{ name, value: text }] }));
 }
@@ -34,7 +34,7 @@ function findFilter(text: string): InstanceFilter {
   return { businessId: { $like: `${text.replace(/[\\*?]/g, '\\$&')}*` } };
 }
 
-/** The filters of the address, in the order in which the view names them. */
+/** The filters of the URL, in the order in which the view names them. */
 export const FILTERS = ['process', 'tenant', 'version', 'at', 'error', 'state', 'find', 'from', 'to'] as const;
 
 export function isState(word: string | undefined): word is State {

@@ -1,4 +1,6 @@
-/** What is known of each job type: its open jobs, its workers, its limit and its suspension. */
+/**
+ * Collects what the page shows about each job type: its open jobs, its workers, its limit and its suspension. A *run* is an enqueued job.
+ */
 import { JOB_VERSION_TAG } from '../../../broker/src/core/protocol/job-definition.ts';
 import { countByState, type StateCounts } from '../../../broker/src/summaries/state-counts.ts';
 import type { JobGroup, RunType } from './api.ts';
@@ -28,7 +30,7 @@ export interface Worker {
   readonly subscriptions: readonly Asked[];
 }
 
-/** Who serves the open jobs of a type in one tenant. */
+/** How many workers serve the waiting jobs of a type in one tenant. `similar` lists subscriptions that may have been meant for them. */
 export interface Service {
   readonly type: string;
   readonly tenantId: string;
@@ -61,16 +63,16 @@ export interface JobType {
 }
 
 export interface JobTypes {
-  /** By name, so that no row moves under the mouse. */
+  /** Sorted by name, so that no row moves under the mouse. */
   readonly types: readonly JobType[];
   readonly workers: readonly Worker[];
-  /** Why the broker lists no limits. A type without one may have one then. */
+  /** Why the broker has refused to list limits. If this is set, a type whose `limit` is undefined may still have one. */
   readonly limitsRefusal: string | undefined;
   /** What is missing in the answer, and why. */
   readonly warnings: readonly string[];
 }
 
-/** A person may be allowed to read jobs, and not to list workers or limits. */
+/** Turns a refusal into a warning, and rethrows other errors. A person may be allowed to read jobs, but not to list workers or limits. */
 function gapOf(error: unknown): readonly string[] {
   if (!(error instanceof Refusal)) throw error;
   return [error.message];
@@ -83,7 +85,7 @@ async function enqueuedTypes(only: string | undefined): Promise<readonly Asked[]
   );
 }
 
-/** With `only`: exactly that type, also if nothing is known of it. */
+/** Reads all job types. With `only`, the result has exactly that type, even if nothing is known of it. */
 export async function jobTypesOf(only?: string): Promise<JobTypes> {
   const [groups, runs, suspensions, enqueued, connected, limits] = await Promise.all([
     statistics('jobs', { ...(only === undefined ? {} : { type: only }), withLeases: true }),

@@ -1,4 +1,4 @@
-/** The keys of the page. Those of tables are with the tables. */
+/** The page's global keyboard shortcuts. The keys for table rows are handled in `parts/table.tsx`. */
 import { go } from './address.ts';
 import { ask } from './parts/dialog.tsx';
 import { t } from './words.ts';

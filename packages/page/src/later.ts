@@ -1,4 +1,4 @@
-/** Resolves after what is under way: the queries of this moment have left, and a finished picture is shown. */
+/** Resolves in a later task of the event loop, so that the queries already made are sent first, and the browser can paint. */
 export function later(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve));
 }

@@ -1,4 +1,4 @@
-/** The limits of job types: reads and changes them. */
+/** Reads and changes the concurrency and rate limits of job types. */
 import { signal } from '@preact/signals';
 import { ownCommand, read } from './api.ts';
 
@@ -22,10 +22,10 @@ export interface JobLimitUse extends JobLimit, Use {
   readonly differsBetweenClusters: boolean;
 }
 
-/** Counts the changes by this page. The history knows no limits, so it tells of none. */
+/** Counts this page's changes of limits, so that views know when to ask again. The broker's change events do not cover limits. */
 export const limitChanges = signal(0);
 
-/** With a type: only its limit, with the busiest keys. */
+/** Lists the limits and their use. With a type: only its limit, with the values of its `by` expression that have the most jobs. */
 export function limitsOf(
   type = '',
 ): Promise<{ readonly items: readonly JobLimitUse[]; readonly isIncomplete: boolean; readonly gaps: readonly string[] }> {
@@ -38,7 +38,7 @@ export async function cappedTypes(): Promise<readonly string[]> {
   return items.filter(({ concurrency, rateCount }) => concurrency + rateCount > 0).map(({ type }) => type);
 }
 
-/** The broker says what is wrong with the values. */
+/** Sets a limit. The values are not checked here, because the broker validates them and says what is wrong. */
 export async function setLimit(limit: Readonly<Record<keyof JobLimit, unknown>>): Promise<void> {
   await ownCommand('/job-limits', limit, 'PUT');
   limitChanges.value++;

@@ -13,7 +13,7 @@ import './causes.css';
 if (address.value.path[0] === 'inbox') void import('./inbox/frame.tsx').then(({ InboxFrame }) => render(<InboxFrame />, document.body));
 else {
   render(<Frame />, document.body);
-  // Behind the queries of the first view, because a browser opens only six connections.
+  // These come after the queries of the first view, because a browser opens only six connections to a server.
   follow();
   void findTenants();
 }

@@ -1,2 +1,2 @@
-/** The condition for the state of a user task that is open. It is so also while its listeners run, which may deny a change. */
+/** The search condition for an open user task. A task also counts as open while its listeners run, because they may deny the change. */
 export const OPEN_TASK = { $in: ['CREATED', 'ASSIGNING', 'UPDATING', 'COMPLETING'] } as const;

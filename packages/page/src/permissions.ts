@@ -1,4 +1,7 @@
-/** What the rules of `--access` allow the person. The broker decides; the page only leaves out what it would refuse. */
+/**
+ * Says which actions the broker's access rules (`--access`) allow the current user. The broker enforces them; the page only hides what the
+ * broker would refuse.
+ */
 import { signal } from '@preact/signals';
 import { jobProcessId } from '../../../broker/src/core/protocol/job-definition.ts';
 import type { AccessRule } from '../../../broker/src/shell/gateway/service/authorization/caller.ts';
@@ -9,7 +12,10 @@ import { person } from './person.ts';
 /** Null: there are no limits. */
 type Rules = readonly Omit<AccessRule, 'who'>[] | null;
 
-/** What an action is about. Undefined: it is chosen later, so any will do. Null: it concerns all. */
+/**
+ * What an action is about. A member that is undefined will be chosen later, so a rule for any value is enough. Null means that the action
+ * concerns all values, so it needs a rule without that restriction.
+ */
 interface Subject {
   readonly tenantId?: string | null | undefined;
   readonly processDefinitionId?: string | null | undefined;
@@ -53,7 +59,7 @@ export function mayOperateRuns({ type, tenantId }: { readonly type?: string | un
 
 export function mayWorkOn(task: Item<'userTasks'>): boolean {
   const { name, groups = [] } = person.value;
-  // Keycloak sends the path of a group.
+  // Keycloak sends a group as a path, such as `/sales`.
   const isCandidate =
     task.candidateUsers.includes(name) || task.candidateGroups.some((one) => groups.includes(one) || groups.includes(`/${one}`));
   return may('operate', task) || (may('tasks', task) && (task.assignee === null ? isCandidate : task.assignee === name));

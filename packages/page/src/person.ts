@@ -10,7 +10,7 @@ export const DEFAULT_TENANT = '<default>';
 
 interface Person {
   readonly name: string;
-  /** A proxy has asked for the name, so it cannot be changed here. */
+  /** The name comes from authentication, such as that of a reverse proxy, so it cannot be changed here. */
   readonly isFixed: boolean;
   /** They have signed in with OpenID Connect. */
   readonly canSignOut?: boolean;
@@ -24,7 +24,7 @@ export const person = signal<Person>({ name: localStorage.getItem(NAME) ?? '', i
 /** The broker has stopped accepting the session of this browser. */
 export const isSignedOut = signal(false);
 
-/** Asks the broker whether a proxy says who it is. */
+/** Asks the broker who is authenticated. If nobody is, the name that the user has typed stays. */
 export async function findPerson(): Promise<void> {
   const response = await fetch('/v2/authentication/me').catch(() => undefined);
   if (response?.ok !== true) return;
@@ -43,7 +43,7 @@ export function setName(name: string): void {
   person.value = { ...person.value, name, isFixed: false };
 }
 
-/** The header that names the person. A proxy sets it itself. */
+/** The HTTP header that names the person. An authenticated person needs none. */
 export function personHeader(): Readonly<Record<string, string>> {
   const { name, isFixed } = person.value;
   return isFixed ? {} : { 'millrace-actor': encodeURIComponent(name || UNKNOWN) };

@@ -10,7 +10,7 @@ type Figures = ReadonlyMap<string, ElementFigures>;
 /** The diagram shows where instances are, how many passed, or how long they stayed. */
 export type Shown = 'now' | 'passes' | 'duration';
 
-/** The version of a process whose instances are counted, as the address of a list names it. */
+/** The version of a process whose instances are counted, as the URL of a list names it. */
 interface CountedVersion {
   readonly process: string;
   readonly tenant: string | undefined;
@@ -46,7 +46,7 @@ export function heatMap(elements: readonly ElementCounts[], shown: 'passes' | 'd
       .filter((element) => valueOf(element) > 0)
       .map((element) => {
         const value = valueOf(element);
-        // The root shows differences between small values, too.
+        // The square root makes differences between small values visible, too.
         return [element.elementId, { heat: Math.sqrt(value / largest), text: shown === 'passes' ? count(value) : duration(value) }];
       }),
   );

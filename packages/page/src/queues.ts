@@ -1,8 +1,11 @@
-/** The broker keeps the limit and the suspension of a queue as those of a job type with a prefix. People see the queue. */
+/**
+ * Shows queues by their own names. A queue is a named group of enqueued jobs. The broker stores its limit and its suspension under a pseudo
+ * job type: a prefix and the queue's name.
+ */
 import { QUEUE_PREFIX } from '../../../broker/src/core/protocol/run-queue.ts';
 import { t } from './words.ts';
 
-/** Undefined for a real job type. */
+/** The name of the queue that a pseudo job type stands for; undefined for a real job type. */
 export function queueOf(type: string): string | undefined {
   return type.startsWith(QUEUE_PREFIX) ? type.slice(QUEUE_PREFIX.length) : undefined;
 }

@@ -1,10 +1,10 @@
-/** Schedules: reads them with their latest runs, and changes them. */
+/** Reads and changes schedules, which start a job or a process at set times. A *run* is the instance that one such time has started. */
 import { signal } from '@preact/signals';
 import { link } from './address.ts';
 import { type Item, ownCommand, read, search } from './api.ts';
 import { failedAmong } from './runs/queries.ts';
 
-/** Schedules in a page. Each takes one of the 50 queries that a request can have. */
+/** Schedules on one page. Each needs a query for its runs, and one request can have at most 50 queries. */
 const PAGE_SIZE = 25;
 
 export interface Schedule {
@@ -53,14 +53,14 @@ interface SchedulePage {
   readonly gaps: readonly string[];
 }
 
-/** Counts the changes by this page. The history knows no schedules, so it tells of none. */
+/** Counts this page's changes of schedules, so that views know when to ask again. The broker's change events do not cover schedules. */
 export const scheduleChanges = signal(0);
 
 export function schedulesOf(isFailing: boolean, pageToken: string | undefined): Promise<SchedulePage> {
   return read(link('/millrace/v1/schedules', { onlyFailing: String(isFailing), pageSize: String(PAGE_SIZE), pageToken }));
 }
 
-/** The latest runs, the newest first. One that has moved counts where it continues. */
+/** The latest runs, the newest first. A run that has moved to another partition is listed once, under its new key. */
 export async function runsOf({ id, tenantId }: Schedule, limit: number): Promise<readonly ScheduledRun[]> {
   const runs = { businessId: `schedule:${id}`, parentProcessInstanceKey: { $exists: false }, movedToKey: { $exists: false } };
   const sort = [{ field: 'startDate', order: 'DESC' }] as const;

@@ -10,7 +10,7 @@ const hasOtherTenants = signal(false);
 
 export async function findTenants(): Promise<void> {
   const about = { filter: { tenantId: { $neq: DEFAULT_TENANT } }, page: { limit: 1 } };
-  // The views say why the history does not answer.
+  // An error is ignored here, because the views show why queries fail.
   const found = await search('processDefinitions', about).catch(() => undefined);
   hasOtherTenants.value = (found?.items.length ?? 0) > 0;
 }
@@ -24,7 +24,7 @@ export function withTenants(name: string, ...tenantIds: readonly string[]): stri
   return tenantIds.every(isOnlyOwn) ? name : `${name} (${tenantIds.join(', ')})`;
 }
 
-/** The filters of an address that select one process. It names the tenant unless the person sees no other. */
+/** The filters of a URL that select one process. It names the tenant unless the person sees no other. */
 export function ofProcess(
   processDefinitionId: string,
   tenantId: string,
@@ -38,7 +38,7 @@ export function tenantChoices(likely: readonly string[]): readonly string[] {
   return [...new Set([...likely, ...person.value.tenantIds])];
 }
 
-/** The field `tenantId` of a dialog, unless there is nothing to choose or to tell. */
+/** The field `tenantId` for a dialog; none if the only choice is the person's only tenant. */
 export function tenantFields(choices: readonly string[]): readonly Field[] {
   if (choices.every(isOnlyOwn)) return [];
   return [{ name: 'tenantId', label: t('Tenant'), options: choices.map((value) => ({ value, label: value })) }];

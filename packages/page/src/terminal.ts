@@ -1,6 +1,6 @@
-/** Writes commands for the terminal that ask what a view shows. */
+/** Builds the CLI commands that the page shows beside a view, which give the same data in a terminal. */
 
-/** The filters of a view, as its address has them. */
+/** The filters of a view, as its URL has them. */
 type Query = Readonly<Record<string, string | undefined>>;
 
 /** Characters that no shell changes. */
@@ -11,15 +11,17 @@ function quoted(value: string): string {
 }
 
 /**
- * `millrace instances --process order`. Flags without a value are left out. There is no `npx`, which asks the npm registry
- * wherever the broker is not installed.
+ * `millrace instances --process order`. Flags without a value are left out. The command does not begin with `npx`, which would download a
+ * package wherever the broker is not installed.
  */
 export function terminalCommand(words: readonly string[], flags: Query = {}): string {
   const given = Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
   return ['millrace', ...words, ...given].map(quoted).join(' ');
 }
 
-/** The longest part of an error that has no # for a number. */
+/**
+ * The text by which the CLI can search for an error: the longest part of its pattern between the # signs, which stand for numbers and ids.
+ */
 export function searchText(error: string): string {
   return error
     .split('#')

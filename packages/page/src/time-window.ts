@@ -1,4 +1,4 @@
-/** The time that a list is limited to: `from` and `to` in the address. It includes `from`, and ends before `to`. */
+/** The time window that a list is limited to: the URL's parameters `from` (included) and `to` (excluded). */
 import type { Query } from './address.ts';
 import { isToday, minute, t } from './words.ts';
 
@@ -6,7 +6,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
-/** The latest times that can be chosen. The broker keeps sums of each age at least at this resolution. */
+/** The ranges that end now and can be chosen. The broker keeps statistics that old at least at the given resolution. */
 export const RANGES = [
   { name: '1h', word: '1 h', sentence: 'Last hour', ms: HOUR_MS, resolutionMs: MINUTE_MS },
   { name: '6h', word: '6 h', sentence: 'Last 6 hours', ms: 6 * HOUR_MS, resolutionMs: 10 * MINUTE_MS },
@@ -17,7 +17,7 @@ export const RANGES = [
 
 export type Range = (typeof RANGES)[number];
 
-/** Takes the time from an address. */
+/** Spread into a query, this clears its time window. */
 export const ANY_TIME = { from: undefined, to: undefined } as const;
 
 export function hasWindow({ from, to }: Query): boolean {
@@ -25,14 +25,14 @@ export function hasWindow({ from, to }: Query): boolean {
 }
 
 /**
- * The condition for a date field; undefined without a time. A text that is no date goes to the broker, which refuses it: to drop it
- * would select more than was asked for.
+ * The search condition for a date field; undefined without a time window. An invalid date is passed on to the broker, which refuses it:
+ * dropping it here would select more than was asked for.
  */
 export function timeCondition(query: Query): { readonly $gte: string | undefined; readonly $lt: string | undefined } | undefined {
   return hasWindow(query) ? { $gte: query['from'], $lt: query['to'] } : undefined;
 }
 
-/** A time for the address. */
+/** A time for the URL. */
 export function dateText(ms: number): string {
   return new Date(ms).toISOString().replace('.000Z', 'Z');
 }

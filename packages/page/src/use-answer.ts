@@ -5,9 +5,12 @@ import { bulkChangesUnderWay, changes } from './connection.ts';
 
 /** Shortest time from one answer to the next query, ms. A slow query is sent less often. */
 const PAUSE_MIN_MS = 500;
-/** Part of the time that a query may take from the broker: 1 of 3. */
+/** The pause after a query is at least so many times its duration, so that a view uses at most a third of the broker's query time. */
 const PAUSE_FACTOR = 2;
-/** The same during a change of many runs, for which the queries of a view would leave little time, and the longest such pause, ms. */
+/**
+ * While this page runs a bulk action on jobs, which competes with its queries, the pause grows to this factor, up to the limit below in
+ * milliseconds.
+ */
 const BULK_PAUSE_FACTOR = 50;
 const BULK_PAUSE_MS_MAX = 60_000;
 
@@ -30,7 +33,7 @@ async function pauseAfter(tookMs: number, minMs: number): Promise<void> {
 /** Asks when `key` changes, and again when answers can have changed. */
 export function useAnswer<T>(key: string, ask: () => Promise<T>, pauseMinMs = PAUSE_MIN_MS): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({ value: undefined, problem: undefined });
-  // Not after the first picture: the browser can need 80 ms for it, and the broker answers meanwhile.
+  // A layout effect, so that the query is sent before the first paint. That can take 80 ms, in which the broker can already answer.
   useLayoutEffect(() => {
     let isOver = false;
     let isAsking = false;

@@ -1,4 +1,4 @@
-/** Keeps what the reader looks at, while the order of a list changes under it. */
+/** Hooks that keep the user's selection and the rows under the mouse stable while a live list changes. */
 import { useRef, useState } from 'preact/hooks';
 
 /**

@@ -3,7 +3,7 @@
 /** Numbers of so many digits lose some in JavaScript. */
 const LONG_NUMBER = /\d{16}/;
 
-/** `17` is the text "17", or the number. */
+/** The typed value `17` may mean the string "17" or the number 17, so both JSON forms are returned. */
 export function variableTexts(value: string): readonly string[] {
   const text = JSON.stringify(value);
   try {

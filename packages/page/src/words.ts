@@ -1,4 +1,4 @@
-/** Visible words in English and Chinese, and how numbers, times and durations are written. */
+/** Translates the page's texts into the user's language, English or Chinese, and formats numbers, times and durations. */
 
 import { signal } from '@preact/signals';
 import { brokerNowMs } from './broker-clock.ts';
@@ -66,7 +66,7 @@ export function clock(date: string | number): string {
   return `${day(at, isFar(at))} ${time.slice(0, 5)} ${zoneOf(at)}`;
 }
 
-/** The same without seconds. */
+/** Like {@link clock}, without seconds. */
 export function minute(date: string, hasZone = true, hasDay = !isToday(date)): string {
   const at = new Date(date);
   if (Number.isNaN(at.getTime())) return date;

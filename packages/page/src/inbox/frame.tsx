@@ -1,4 +1,6 @@
-/** What stands around the inbox. It asks only what a person with the permission `tasks` may ask. */
+/**
+ * The frame around the inbox, the page on which people work on their user tasks. It sends only requests that the permission `tasks` allows.
+ */
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { connection, poll } from '../connection.ts';

@@ -15,7 +15,7 @@ import { t } from '../words.ts';
 import { Due, nameOf, Origin } from './task-facts.tsx';
 import { type Member, openTask, type Task } from './tasks.ts';
 
-/** A task without a form shows its variables, because its people do not write JSON. */
+/** Replaces a missing form with the task's variables and a button, because users of the inbox should not have to write JSON. */
 function Confirmation({ data: { json }, isSending, complete }: FormlessProps): JSX.Element {
   const variables = parseWithAllDigits(json) as object;
   return (

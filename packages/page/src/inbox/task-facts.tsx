@@ -1,4 +1,4 @@
-/** How a task is named, in the list and above its form. */
+/** The name, the due date and the origin of a user task, as the inbox shows them in its list and above the form. */
 
 import type { JSX } from 'preact';
 import { brokerNowMs } from '../broker-clock.ts';
@@ -7,7 +7,7 @@ import { withTenants } from '../tenants.ts';
 import { age, clock, duration, t } from '../words.ts';
 import type { Task } from './tasks.ts';
 
-/** From here on a due date is a warning, ms. */
+/** A due date closer than this is shown as a warning, in milliseconds. */
 const SOON_MS = 86_400_000;
 
 export function nameOf({ name, elementId }: Task): string {

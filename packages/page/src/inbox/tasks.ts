@@ -18,10 +18,10 @@ export interface TaskList {
 /** Tasks that a list shows, the most urgent first. */
 const TASKS_MAX = 100;
 
-/** Resolves with null if the broker does not ask who calls. */
+/** Returns the signed-in person; null if the broker has no authentication. */
 export async function readMember(): Promise<Member | null> {
   const { username, groups } = await read<{ readonly username: string; readonly groups: readonly string[] }>('/v2/authentication/me');
-  // Keycloak sends the path of a group.
+  // Keycloak sends a group as a path, such as `/sales`, so both spellings count.
   return username === UNKNOWN ? null : { name: username, groups: [...new Set(groups.flatMap((one) => [one, one.replace(/^\//, '')]))] };
 }
 

@@ -14,7 +14,7 @@ export function ActionButton({ allowed, disabled, onClick, ...others }: ActionBu
       type="button"
       {...others}
       disabled={disabled === true || connection.value.isLost}
-      // The first click of a double click may have its answer before the second one comes.
+      // Ignores the second click of a double click: the first command may have finished by then, and the button be enabled again.
       onClick={(event) => (event.detail > 1 ? event.preventDefault() : onClick?.(event))}
     />
   );

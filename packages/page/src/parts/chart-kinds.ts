@@ -10,7 +10,7 @@ type NamesOf<T> = { readonly [N in keyof Interval]-?: Interval[N] extends T ? N 
 
 export interface Line {
   readonly name: Text;
-  /** A variable of the style. */
+  /** The name of a CSS variable. */
   readonly colour: string;
   /** The figure of one interval, or of several together. Null: nothing was measured. */
   figureOf(intervals: readonly Interval[]): number | null;
@@ -36,7 +36,7 @@ function quantiles(title: Text, histogram: NamesOf<object>): ChartKind {
     colour,
     figureOf(intervals) {
       const all = intervals.map((interval) => interval[histogram]);
-      // A line asks for each interval, whose quantiles the broker has worked out.
+      // For a single interval, use the quantiles that the broker has computed. Several intervals need their histograms added.
       return (all.length === 1 ? all[0] : addedDurations(all))?.[`${name}Ms`] ?? null;
     },
   });

@@ -1,4 +1,4 @@
-/** One chart: its figures in words, its lines, and the area in which a pointer or the keys choose a time. */
+/** One chart over time: its figures as text, its lines, and the overlay in which the pointer or the keys select a time window. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { dateText, windowText } from '../time-window.ts';
@@ -6,14 +6,14 @@ import { t } from '../words.ts';
 import { type ChartKind, figureText, type Interval } from './chart-kinds.ts';
 import { openPlot, type Plot } from './plot.ts';
 
-/** Intervals of the same length that follow each other. */
+/** A time series: consecutive intervals of the same length. */
 export interface Course {
   readonly fromMs: number;
   readonly resolutionMs: number;
   readonly intervals: readonly Interval[];
 }
 
-/** The places of some intervals: from the first one, up to but without the end. */
+/** A range of intervals by index: `first` is included, and `end` is not. */
 export type Span = readonly [first: number, end: number];
 
 /** The interval that is pointed at, and that at which a selection has begun. */
@@ -26,7 +26,7 @@ export function spanOf({ at, anchor = at }: Pointed): Span {
   return [Math.min(at, anchor), Math.max(at, anchor) + 1];
 }
 
-/** The time of a span, as the address has it. */
+/** The time window of a span, as the URL's parameters `from` and `to`. */
 export function windowOf({ fromMs, resolutionMs }: Course, [first, end]: Span): { readonly from: string; readonly to: string } {
   return { from: dateText(fromMs + first * resolutionMs), to: dateText(fromMs + end * resolutionMs) };
 }
@@ -34,13 +34,13 @@ export function windowOf({ fromMs, resolutionMs }: Course, [first, end]: Span): 
 interface AreaProps {
   readonly kind: ChartKind;
   readonly course: Course;
-  /** The time of the address. */
+  /** The intervals of the time window that the URL selects. */
   readonly chosen: Span | undefined;
   readonly pointed: Pointed | undefined;
   /** The id of the text that explains the keys. */
   readonly helpId: string;
   readonly point: (pointed: Pointed | undefined) => void;
-  /** Undefined: all times again. */
+  /** Selects a time window; undefined clears the selection. */
   readonly choose: (span: Span | undefined) => void;
 }
 
@@ -132,7 +132,10 @@ function Lines({ kind, course }: { readonly kind: ChartKind; readonly course: Co
   return <div ref={container} class="chart-lines" aria-hidden="true" />;
 }
 
-/** Without a course, it keeps its room. The figures are those of the time that is pointed at, or chosen, or else of all. */
+/**
+ * While `course` is loading, the chart is empty but keeps its size. The figures are those of the intervals that are pointed at, or else of
+ * the selected ones, or else of all.
+ */
 export function Chart({ course, ...props }: Omit<AreaProps, 'course'> & { readonly course: Course | undefined }): JSX.Element {
   const { kind, pointed, chosen } = props;
   const [first, end] = (pointed === undefined ? chosen : spanOf(pointed)) ?? [];

@@ -1,6 +1,6 @@
 /**
- * The charts over time of everything, of a process or of a job type. The address has their `range`, and the time that the reader has
- * chosen in them as `from` and `to`. A list below takes that time with `timeCondition` of `time-window.ts`.
+ * The charts over time for everything, for one process or for one job type. The URL's parameter `range` says how far back they go. `from`
+ * and `to` are the time window that the user has selected in them, by which the lists below the charts are filtered (`time-window.ts`).
  */
 
 import type { JSX } from 'preact';
@@ -37,7 +37,7 @@ async function courseOf(subject: Subject, range: Range): Promise<Shown> {
     return { range, fromMs: toMs - ms, resolutionMs, intervals };
   };
   const course = await until(end());
-  // This answer may be the first that tells the broker's time.
+  // This answer may be the first to tell the broker's time. If that has moved the end of the range, ask again.
   return course.fromMs + ms === end() ? course : await until(end());
 }
 
@@ -45,20 +45,20 @@ function isBusy(interval: Interval): boolean {
   return Object.values(interval).some((figure) => typeof figure === 'number' && figure > 0);
 }
 
-/** Without a range it is a day, or an hour if all has happened in it. */
+/** Loads the time series. Without a `range` it covers the last day, or the last hour if all activity was in that hour. */
 async function shownCourse(subject: Subject, range: Range | undefined): Promise<Shown> {
   const course = await courseOf(subject, range ?? DAY);
   const isYoung = !course.intervals.slice(0, 1 - HOUR.ms / DAY.resolutionMs).some(isBusy) && course.intervals.some(isBusy);
   return range === undefined && isYoung ? await courseOf(subject, HOUR) : course;
 }
 
-/** The range of the address, or else the shortest one that has its time. */
+/** The range that the URL names, or else the shortest one that contains the URL's time window. */
 function rangeOf({ range, from }: Query): Range | undefined {
   const named = RANGES.find(({ name }) => name === range);
   return named ?? (from === undefined ? undefined : (RANGES.find(({ ms }) => brokerNowMs() - ms <= Date.parse(from)) ?? MONTH));
 }
 
-/** The intervals that the time of the address touches. */
+/** The intervals that overlap the URL's time window. */
 function chosenIn({ fromMs, resolutionMs, intervals }: Course, query: Query): Span | undefined {
   const placeOf = (date: string): number => (Date.parse(date) - fromMs) / resolutionMs;
   const { from, to } = query;

@@ -6,7 +6,7 @@ import { t } from '../words.ts';
 /** How long the button says that it has copied, ms. */
 const SAID_MS = 1_200;
 
-/** Stands at the end of a view: the command that asks the same. */
+/** The footer of a view: the CLI command that shows the same data. */
 export function SameCommand({ text }: { readonly text: string }): JSX.Element {
   return (
     <section>

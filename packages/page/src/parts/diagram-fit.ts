@@ -1,4 +1,7 @@
-/** How large a diagram is drawn, and which part of it is seen. All of it, as long as its labels can be read. */
+/**
+ * Computes the scale and the viewport of a BPMN diagram. The whole diagram is shown as long as its labels stay readable; otherwise a part
+ * of it is shown.
+ */
 
 /** In units of the diagram. */
 export interface Box {

@@ -76,13 +76,13 @@ const COLOURS = {
 const FONT = { fontFamily: '"Inter Variable", Arial, sans-serif' };
 
 async function open(container: HTMLElement, processDefinitionKey: string): Promise<NavigatedViewer> {
-  // To begin loading keeps the browser busy for 30 ms, so the figures of the view are shown before.
+  // Starting to load the viewer keeps the browser busy for 30 ms, so the rest of the view is painted first.
   await later();
   const [{ default: Viewer }, { default: moveCanvas }, { xml, diagramId }] = await Promise.all([
     import('bpmn-js/lib/Viewer'),
     import('diagram-js/lib/navigation/movecanvas'),
     drawableOf(processDefinitionKey),
-    // The viewer measures each label once.
+    // The viewer measures each label only once, so the font must have loaded.
     document.fonts.ready,
   ]);
   const viewer = new Viewer({
@@ -125,7 +125,7 @@ function fit(viewer: NavigatedViewer, container: HTMLElement, share: number, foc
   return isPartial;
 }
 
-/** Calls `refit` now, when the width changes, and when a collapsed sub-process is opened or left. Returns what ends that. */
+/** Calls `refit` now, when the width changes, and when a collapsed sub-process is opened or left. Returns a function that stops this. */
 function keepFitted(viewer: NavigatedViewer, container: HTMLElement, refit: () => void): () => void {
   let width = container.clientWidth;
   const observer = new ResizeObserver(() => {
@@ -158,7 +158,7 @@ function isPassed({ id, type, source, target }: Shape, path: ReadonlySet<string>
   return isUnrecorded ? [source, target].every((end) => path.has(end?.id ?? '')) : path.has(id);
 }
 
-/** The path and the heat map go before the colours that a modeler has given. Without `colour`, those return. */
+/** Colours a shape for the path or the heat map, overriding the colour from the model. Without `colour`, that one is restored. */
 function paint(graphics: SVGElement, property: 'fill' | 'stroke', colour: string | undefined): void {
   const outline = graphics.querySelector<SVGElement>('.djs-visual > :is(rect, polygon, circle, path)');
   if (outline === null) return;
@@ -211,7 +211,7 @@ function decorate(viewer: NavigatedViewer, { figures, path }: Pick<DiagramProps,
 export function Diagram({ processDefinitionKey, figures, path, label, share }: DiagramProps): JSX.Element {
   const container = useRef<HTMLDivElement>(null);
   const [drawn, setDrawn] = useState<{ readonly key: string; readonly by: NavigatedViewer }>();
-  // The viewer of the diagram before is destroyed already when another one is chosen.
+  // When another definition is chosen, the previous viewer is already destroyed, so it must not be used.
   const viewer = drawn?.key === processDefinitionKey ? drawn.by : undefined;
   const [problem, setProblem] = useState<string>();
   const [isPartial, setPartial] = useState(false);

@@ -1,4 +1,7 @@
-/** Asks before an action: what will happen, its values, and who does it. */
+/**
+ * The page's modal dialog, which asks for confirmation before an action: it says what will happen, and takes the values and the name of the
+ * person who acts.
+ */
 import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -28,9 +31,9 @@ interface Question {
   readonly fields?: readonly Field[];
   /** Further fields. */
   readonly children?: ComponentChildren;
-  /** The word on the button. Absent: there is nothing to do but to read. */
+  /** The label of the button that confirms. Absent: the dialog only informs. */
   readonly button?: string;
-  /** Does it. Its error stays in the dialog. */
+  /** Carries out the action. If it fails, the dialog stays open and shows the error. */
   run?(values: Values): Promise<void> | void;
 }
 
@@ -41,7 +44,7 @@ export function ask(about: Question): void {
   question.value = about;
 }
 
-/** Says why an action without a question of its own has failed. */
+/** Shows the error of an action that has no dialog of its own. */
 export function attempt(action: Promise<unknown>): void {
   action.catch((error: unknown) => ask({ title: t('The action failed'), preview: String((error as Error).message) }));
 }
@@ -104,7 +107,7 @@ function OpenDialog({ about }: { readonly about: Question }): JSX.Element {
       ref={element}
       aria-labelledby="dialog-title"
       onClose={() => {
-        // The action can have asked the next question already.
+        // The action may have opened the next dialog already, which must stay.
         if (question.value === about) question.value = undefined;
       }}
     >

@@ -20,7 +20,7 @@ function contentOf(scope: Element): Element[] {
   return [...scope.children].filter(({ localName }) => localName === 'sequenceFlow' || FLOW_ELEMENT.test(localName));
 }
 
-/** A collapsed sub-process may have no drawing of its content at all. */
+/** Whether all elements of a scope are drawn. A collapsed sub-process may have no drawing of its content at all, which is fine. */
 function isWhole(scope: Element, drawn: ReadonlySet<string>): boolean {
   return contentOf(scope).every(
     (one) => drawn.has(one.id) && (isWhole(one, drawn) || !contentOf(one).some((inner) => drawn.has(inner.id))),
@@ -34,7 +34,10 @@ async function processIn(file: Document, processDefinitionKey: string): Promise<
   return processes.find(({ id }) => id === items[0]?.processDefinitionId) ?? processes[0];
 }
 
-/** A diagram that hides some of what the engine runs is replaced. Rejects when the process has none and is too large to lay out. */
+/**
+ * Returns the file to draw. If its diagram lacks elements that the engine runs, it is replaced by an automatic layout. Rejects if the
+ * process has no diagram and is too large to lay out.
+ */
 export async function drawableOf(processDefinitionKey: string): Promise<Drawable> {
   const xml = await diagramOf(processDefinitionKey);
   const file = new DOMParser().parseFromString(xml, 'text/xml');

@@ -70,6 +70,6 @@ function Conditions({ incidentKey }: { readonly incidentKey: string }): JSX.Elem
 export function Explanation({ incident }: { readonly incident: Item<'incidents'> }): JSX.Element | null {
   const { incidentKey, jobKey, errorType, errorMessage } = incident;
   if (jobKey === null) return <Conditions key={incidentKey} incidentKey={incidentKey} />;
-  // With another type, the trace would be that of an earlier attempt.
+  // With another error type, no failure of the job has caused the incident, so a stack trace would be that of an earlier attempt.
   return errorType.endsWith('_NO_RETRIES') ? <JobTrace key={jobKey} jobKey={jobKey} message={errorMessage} /> : null;
 }

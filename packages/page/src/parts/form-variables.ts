@@ -1,8 +1,10 @@
 /**
- * The variables that a form gives back. The form library submits an object with the members that
- * the form shows, and no list that a person has emptied. The engine replaces whole variables, so
- * both would lose or keep data against the person's will. It also empties a field whose value the
- * codec has sealed or stored.
+ * Works out the variables to send when a user task's form is submitted. The form library (form-js) submits only the members of an object
+ * that the form shows, and omits a list that the person has emptied. The engine replaces whole variables, so the first would lose data, and
+ * the second would keep it against the person's will. This file repairs both.
+ *
+ * It also protects *envelopes*: objects that an SDK's payload codec has put in place of a value that it has *sealed* (encrypted) or
+ * *stored* (moved to an object store). The library cannot show an envelope, and would empty its field.
  */
 
 type Members = Readonly<Record<string, unknown>>;
@@ -12,7 +14,10 @@ function isObject(value: unknown): value is Members {
 }
 
 const ENVELOPE = 'millrace:codec';
-/** Begins the name of the copy of an envelope. No field shows the copy, so it stays as it is, and moves with its row. */
+/**
+ * The prefix of the member name under which an envelope is copied into the form's data. No field shows the copy, so it stays unchanged, and
+ * moves with its row in a list.
+ */
 const KEPT = 'millrace:kept ';
 
 /** A person has filled in a part of a sealed or stored value, which would replace all of it. */
@@ -36,7 +41,7 @@ export function envelopesIn(value: unknown): readonly (readonly [string, unknown
   return isObject(value) ? Object.entries(value).flatMap((entry) => (isEnvelope(entry[1]) ? [entry] : envelopesIn(entry[1]))) : [];
 }
 
-/** The form, in which a field for a sealed or stored value may stay empty. */
+/** Returns the form's schema, changed so that a field for a sealed or stored value is not required. */
 export function withOptionalEnvelopes(schema: object, variables: Members): object {
   const names = new Set(envelopesIn(variables).map(([name]) => name));
   return JSON.parse(JSON.stringify(schema), (_name, part: unknown) => {
@@ -45,7 +50,9 @@ export function withOptionalEnvelopes(schema: object, variables: Members): objec
   }) as object;
 }
 
-/** The form, in which a file picker may stay empty if its variable has a value. The library cannot show that value. */
+/**
+ * Returns the form's schema, changed so that a file picker is not required if its variable has a value. The library cannot show that value.
+ */
 export function withOptionalPickers(schema: object, variables: Members): object {
   return JSON.parse(JSON.stringify(schema), (_name, part: unknown) =>
     isObject(part) && part['type'] === 'filepicker' && !isBlank(variables[String(part['key'])]) ? { ...part, validate: {} } : part,
@@ -57,7 +64,7 @@ function withCopies(value: unknown): unknown {
   return isObject(value) ? openingVariables(value) : value;
 }
 
-/** What a form is opened with. */
+/** The data that a form is opened with: the variables, with a hidden copy beside each envelope. */
 export function openingVariables(variables: Members): Members {
   const entries = Object.entries(variables);
   return Object.fromEntries([

@@ -1,4 +1,7 @@
-/** What happened in the time that the address has: the incidents that were raised, and the instances that were started. */
+/**
+ * The two lists below the charts: the incidents that were raised, and the instances that were started, in the time window that the URL
+ * selects (`from` and `to`).
+ */
 import type { JSX } from 'preact';
 import { link, type Query } from '../address.ts';
 import { type Filter, type Item, search } from '../api.ts';
@@ -130,7 +133,7 @@ function Lists({ query, ...subject }: InTimeProps): JSX.Element | null {
   );
 }
 
-/** It shows nothing without a time. */
+/** Renders nothing if the URL selects no time window. */
 export function InTime(props: InTimeProps): JSX.Element | null {
   return hasWindow(props.query) ? <Lists {...props} /> : null;
 }

@@ -28,10 +28,10 @@ export interface ListedInstance extends Instance {
 /** Most active elements that are read for a page of instances. */
 const PLACES_MAX = 1_000;
 
-/** These say more than the state of a run does. */
+/** The instance of an enqueued job (a run) is shown with the run's state, unless it is in one of these states, which say more. */
 const BEYOND_RUNS: ReadonlySet<ShownState> = new Set(['moved', 'suspended', 'incident']);
 
-/** Adds to running instances where they are. */
+/** Adds to each instance the state to show and, if it is running, its *places*: the elements at which it is now. */
 export async function withPlaces(instances: readonly Instance[]): Promise<readonly ListedInstance[]> {
   const [listed, runs] = await Promise.all([placed(instances), runsAmong(instances)]);
   const states = new Map(runs.map(({ processInstanceKey, state }) => [processInstanceKey, STATE_WORDS[state]]));

@@ -1,4 +1,7 @@
-/** A JSON value. What the codec has sealed or stored is shown as a label. */
+/**
+ * Shows a JSON value. An *envelope*, which an SDK's payload codec has put in place of a sealed (encrypted), externally stored or binary
+ * value, is shown as a short label.
+ */
 import type { JSX } from 'preact';
 import { type EnvelopeSummary, withEnvelopeLabels } from '../../../../broker/src/summaries/envelopes.ts';
 import type { Text } from '../chinese.ts';

@@ -1,4 +1,4 @@
-/** Who did what, and whether the broker refused it. */
+/** The table of the latest actions from the audit trail: who gave which command, and whether the broker refused it. */
 import type { JSX } from 'preact';
 import { link } from '../address.ts';
 import { type Filter, type Item, search } from '../api.ts';
@@ -70,10 +70,13 @@ function wordOf({ valueType, intent }: Action): string {
   return name in WORDS ? t(WORDS[name as keyof typeof WORDS]) : name;
 }
 
-/** The gateway gives these in the course of a retry or a deletion. */
+/** Internal commands that the gateway sends while it retries or deletes a run (an enqueued job). They are not shown. */
 const STEPS: ReadonlySet<string> = new Set(['RUN SEAL', 'RUN UNSEAL', 'RUN SUPERSEDE', 'RUN REFER']);
 
-/** The retry of a run that has ended begins with a command that finds no open run, and ends with the link to the new one. */
+/**
+ * Removes internal commands. The retry of an ended run begins with a RETRY that is refused because the run is not open, and ends with a
+ * LINK to the new run. That refusal is hidden if the LINK follows.
+ */
 function withoutSteps(actions: readonly Action[]): readonly Action[] {
   const links = actions.filter(({ valueType, intent, refusal }) => valueType === 'RUN' && intent === 'LINK' && refusal === null);
   const isLinked = ({ actor, time, processInstanceKey: key }: Action): boolean =>
@@ -148,7 +151,7 @@ export function LatestActions({
 }): JSX.Element | null {
   const { value } = useAnswer(JSON.stringify(filter), () =>
     search('actions', {
-      // New tries of a job are a part of the retry that follows.
+      // Commands on jobs are left out: giving a job new retries is only a part of resolving its incident, which is listed.
       filter: { valueType: { $neq: 'JOB' }, ...filter },
       sort: [{ field: 'time', order: 'DESC' }],
       page: { limit: READ_MAX },

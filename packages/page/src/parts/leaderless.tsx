@@ -29,12 +29,12 @@ export function pausedText(): string {
 }
 
 async function clusterNow(): Promise<ClusterState | undefined> {
-  // Asked together with others, it would delay their answers: the broker asks all others for this one.
+  // Sent after the view's other queries. This one is slow, because the broker must ask all other brokers.
   await later();
   return (await serverKind()) === 'proxy' ? undefined : clusterOf();
 }
 
-/** A line above a view that is about something else. */
+/** The warning, as one line above a view other than that of the brokers. */
 export function Leaderless(): JSX.Element | null {
   const cluster = useAnswer('leaderless', clusterNow).value;
   const ids = cluster === undefined ? [] : leaderlessOf(cluster);

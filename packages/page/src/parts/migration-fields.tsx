@@ -13,7 +13,7 @@ type Definition = Item<'processDefinitions'>;
 
 /** Most process definitions that can be chosen. */
 const DEFINITIONS_MAX = 1_000;
-/** Begins the name of a field that says what an element becomes. */
+/** The prefix of the name of a form field that maps an element. The source element's id follows it. */
 const MAPPED = 'element ';
 
 interface MigrationFieldsProps {

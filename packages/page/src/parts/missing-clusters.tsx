@@ -1,4 +1,4 @@
-/** Says above every view which clusters behind the proxy are not in it. */
+/** Shows a notice above every view for each cluster behind the proxy whose data is missing from that view. */
 import type { JSX } from 'preact';
 import { missingClusters } from '../fleet.ts';
 import { t } from '../words.ts';

@@ -1,4 +1,7 @@
-/** Leads from an instance to its other keys: before a move, and after it. */
+/**
+ * Links between the keys of an instance that has moved to another partition or cluster. A move gives it a new key, and each key has its own
+ * history.
+ */
 import type { JSX } from 'preact';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
@@ -24,7 +27,7 @@ export function MoveLinks({ instance }: { readonly instance: Item<'processInstan
   );
 }
 
-/** For a key whose history is gone, as when its cluster was removed. */
+/** Links to the new key of a moved instance whose old history is gone, as when its cluster was removed. */
 export function Successor({ movedFromKey }: { readonly movedFromKey: string }): JSX.Element {
   const { value } = useAnswer(movedFromKey, () => search('processInstances', { filter: { movedFromKey } }));
   return <OtherKey words={t('It has moved, and continues as')} instanceKey={value?.items[0]?.processInstanceKey} />;

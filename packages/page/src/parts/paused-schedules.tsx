@@ -8,7 +8,10 @@ import { withTenants } from '../tenants.ts';
 import { useAnswer } from '../use-answer.ts';
 import { t } from '../words.ts';
 
-/** Listing schedules writes a record. A view that listed them after each change would never come to rest, ms. */
+/**
+ * How long the list is reused, in milliseconds. Listing schedules writes a record, which counts as a change, so a view that listed them
+ * after each change would refresh for ever.
+ */
 const AGE_MS_MAX = 60_000;
 /** Pages of failing schedules that are looked through. */
 const PAGES_MAX = 8;

@@ -1,4 +1,4 @@
-/** Stands where an answer will be. */
+/** The placeholder for a view whose query has not been answered. */
 import type { JSX } from 'preact';
 import { t } from '../words.ts';
 

@@ -15,9 +15,9 @@ export interface Plot {
   close(): void;
 }
 
-/** Room around the lines, px. The style of `.chart-area` has the same. */
+/** Room around the lines, px. The CSS of `.chart-area` must have the same values. */
 const MARGIN = { top: 8, right: 4, bottom: 22, left: 56 };
-/** Of the widest label of a time, px. */
+/** The width of the widest label on the time axis, px. */
 const TICK_WIDTH = 48;
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
@@ -47,7 +47,7 @@ function tickText(ms: number): string {
   return at.getHours() + at.getMinutes() === 0 ? day(at, false) : timeOfDay(at);
 }
 
-/** One at the right edge would be cut off. */
+/** The labels of the time axis. A label that the right edge would cut off is left empty. */
 function tickTexts(plot: uPlot, ticks: readonly number[]): string[] {
   const endPx = plot.width - MARGIN.left;
   const { min = 0, max = 1 } = plot.scales['x'] ?? {};
@@ -55,7 +55,7 @@ function tickTexts(plot: uPlot, ticks: readonly number[]): string[] {
   return ticks.map((ms) => (placeOf(ms) + TICK_WIDTH / 2 > endPx ? '' : tickText(ms)));
 }
 
-/** A line does not show a figure that has no neighbour. */
+/** The indexes of the values that have no neighbour. A line cannot show them, so they are drawn as points. */
 function aloneIn(plot: uPlot, line: number): number[] {
   const figures = Array.from(plot.data[line] ?? []);
   const isSet = (index: number): boolean => typeof figures[index] === 'number';
@@ -101,7 +101,7 @@ function optionsOf(container: HTMLElement, colours: readonly string[], isDuratio
   };
 }
 
-/** `colours`: variables of the style, one for each line. The plot follows the size of its container, the theme and the language. */
+/** `colours`: names of CSS variables, one for each line. The plot follows the size of its container, the theme and the language. */
 export function openPlot(container: HTMLElement, colours: readonly string[], isDuration: boolean): Plot {
   let plot: uPlot | undefined;
   let shown: Plotted | undefined;

@@ -1,4 +1,4 @@
-/** Shows how far actions with many instances are. */
+/** The progress bars of batch operations, which act on many instances or incidents. In this file, a `Run` is one such operation. */
 import type { JSX } from 'preact';
 import { withoutCommand } from '../../../../broker/src/core/protocol/rejection-prefix.ts';
 import { link } from '../address.ts';
@@ -62,7 +62,10 @@ const DONE = {
   ADD_VARIABLE: 'set',
 } as const;
 
-/** An instance is repaired when it has left the step, not when the broker has accepted the retry. */
+/**
+ * The counts of the items that are done. For a retry of incidents, an instance counts as continued only when it has left its element, not
+ * when the broker has accepted the retry.
+ */
 async function doneFigures({
   batchOperationType: type,
   batchOperationKey,

@@ -56,7 +56,7 @@ export function stateOfJob({ state, phase, deadline, endTime, hasFailedWithRetri
   return hasFailedWithRetriesLeft ? 'retrying' : 'waiting';
 }
 
-/** The state of something in which several things go on. Undefined: none does. */
+/** The one state to show for several activities in these states: the most active one. Undefined if none of them is active. */
 export function busiest(states: readonly ShownState[]): ShownState | undefined {
   return (['running', 'backing off', 'retrying', 'waiting', 'sleeping'] as const).find((state) => states.includes(state));
 }

@@ -82,7 +82,10 @@ function noteOf({ startDate, suspendedBy, reason }: Suspension): string {
   return [since, suspendedBy, reason].filter(Boolean).join(' · ');
 }
 
-/** The button, and beside it since when and why. `isCovered`: the instance is suspended, perhaps with its process or a caller. */
+/**
+ * The button that suspends or resumes, and beside it the time and the reason of a suspension. `isCovered`: the instance is suspended,
+ * perhaps only because its process or a calling instance is.
+ */
 export function SuspendButton({
   target,
   allowed,

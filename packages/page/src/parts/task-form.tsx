@@ -26,7 +26,7 @@ interface FormAnswer {
   readonly data: Variables;
   /** Messages by the id of the field. */
   readonly errors: Readonly<Record<string, unknown>>;
-  /** By the id that `data` has in their place. */
+  /** The chosen files, by the id that stands for them in `data`. */
   readonly files: ReadonlyMap<string, readonly File[]>;
 }
 
@@ -46,7 +46,7 @@ interface DeployedFormProps {
   complete(json: string | Promise<string>): void;
 }
 
-/** Names the sealed and stored values of which the form speaks. */
+/** Lists the form's variables that it cannot show, because an SDK's payload codec has sealed (encrypted) them or stored them elsewhere. */
 function Unreadable({ schema, variables }: { readonly schema: object; readonly variables: Variables }): JSX.Element | null {
   const words = new Set(JSON.stringify(schema).split(/[^\p{L}\p{N}_]+/u));
   const named = new Map(envelopesIn(variables).filter(([name]) => words.has(name)));
@@ -58,7 +58,7 @@ function Unreadable({ schema, variables }: { readonly schema: object; readonly v
 /** What a person does to change a field. */
 const INPUT_EVENTS = ['pointerdown', 'keydown', 'input', 'change', 'click'] as const;
 
-/** In a long form, the field may be far above the button. */
+/** Scrolls to the first invalid field, which in a long form may be far above the button. */
 function showFirstError(container: HTMLElement): void {
   const field = container.querySelector('.fjs-has-errors');
   field?.scrollIntoView({ block: 'center' });

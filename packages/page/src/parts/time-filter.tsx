@@ -1,4 +1,4 @@
-/** The fields that limit a list to a time. They stand in an element of the class `filters`. */
+/** The fields that limit a list to a time window (`from` and `to` in the URL). Render them inside an element of the class `filters`. */
 
 import type { JSX } from 'preact';
 import type { Query } from '../address.ts';
@@ -9,7 +9,7 @@ import { t } from '../words.ts';
 const MINUTE_MS = 60_000;
 
 interface TimeFilterProps {
-  /** What happened at that time, such as "Started". */
+  /** The event whose time is filtered, such as "Started". */
   readonly label: string;
   readonly query: Query;
   /** Gets the new `from` and `to`. */

@@ -1,13 +1,13 @@
 /**
- * Keeps what nobody has edited. The form library converts each value for its field: it rounds long numbers, and empties a
- * field that cannot show its value. So a value counts as edited only if it differs from what the form held before the person's
- * first input, and all others are taken from the stored variables.
+ * Keeps the values of a user task's form exactly as they were stored, unless somebody has edited them. The form library (form-js) converts
+ * each value for its field: it rounds long numbers, and empties a field that cannot show its value. So a value counts as edited only if it
+ * differs from what the form held before the person's first input. All other values are taken from the stored variables.
  */
 
 type Members = Readonly<Record<string, unknown>>;
 
 const TEXT_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
-/** Begins a text that stands for a number which JavaScript would write in another way. */
+/** The prefix of a string that holds the exact digits of a number which JavaScript would write differently. */
 const EXACT = '\0millrace:number ';
 const WRITTEN_EXACT = /"\\u0000millrace:number ([\d.eE+-]+)"/g;
 /** The member that tells which stored row a row of a dynamic list is, wherever it has moved. */
@@ -43,7 +43,10 @@ export class StoredValues {
   readonly #stored: Members;
   /** The form computes these, so they change without an input. */
   readonly #computed: ReadonlySet<string>;
-  /** Numbers as they were stored or typed, by what the form has in their place. For the values that it has copied. */
+  /**
+   * The exact form of stored or typed numbers, by the value that the form has instead. It restores numbers that the form has copied or
+   * submitted.
+   */
   readonly #exact = new Map<unknown, string>();
 
   /** `json`: an object with the variables. */

@@ -1,4 +1,7 @@
-/** What can be done with one run, with chosen ones, and with all that match. Each asks first. */
+/**
+ * The buttons that retry, cancel or delete runs (enqueued jobs): one run, the ticked ones, or all that match the filters. Each asks for
+ * confirmation first, and acts only on the runs that the dialog has counted.
+ */
 import type { JSX } from 'preact';
 import { go } from '../address.ts';
 import { type Filter, ownCommand, search } from '../api.ts';
@@ -13,9 +16,12 @@ import { changeRuns } from './bulk-changes.tsx';
 import { listRuns } from './queries.ts';
 import { nameOfRun, type Run, type RunState, runsAddress, type Selection, STATE_WORDS } from './selection.ts';
 
-/** Entries of a journal whose names are offered. */
+/** Most recorded steps of a run that are offered as the step to retry from. */
 const STEPS_MAX = 1_000;
-/** A dialog for no more runs names each of them to the broker. For more, it names the time of the newest. */
+/**
+ * Up to so many runs, an action sends their keys to the broker. For more, it sends the enqueue time of the newest, so that later runs are
+ * left alone.
+ */
 const KEYS_MAX = 2_000;
 /** An input with more members cannot be edited here. */
 const INPUT_MEMBERS_MAX = 1_000;
@@ -69,7 +75,10 @@ const EMPTY: Action = {
   states: ['DELAYED', 'WAITING'],
 };
 
-/** Nobody waits for a called run that has ended, and it is deleted with its caller. */
+/**
+ * Selects runs that no other run has called. An ended child cannot be retried, because nobody waits for its result, and it is deleted with
+ * its caller.
+ */
 const IS_ROOT = { parentProcessInstanceKey: { $exists: false } } as const;
 /** {@link fits} as a filter. */
 const FITTING: Readonly<Record<Action['verb'], Filter<'runs'>>> = {
@@ -84,7 +93,7 @@ function fits({ verb, states }: Action, run: Run): boolean {
   return states.includes(run.state) && fitsEnd && mayOperateRuns(run);
 }
 
-/** The input as it is stored, with all digits. */
+/** The dialog's field for editing the input, filled with the stored JSON so that all digits are kept. */
 async function inputFields({ takesInput }: Action, { processInstanceKey }: Run): Promise<readonly Field[]> {
   if (!takesInput) return [];
   const filter = { processInstanceKey, scopeKey: processInstanceKey };
@@ -109,12 +118,12 @@ async function stepFields({ takesStep }: Action, [first, ...others]: readonly Ru
   return [{ name: 'fromStep', label: t('From this step on'), options: [usual, ...steps] }];
 }
 
-/** In a dialog, a bare "Cancel" would read as the way out. */
+/** The label of the dialog's button. A bare "Cancel" would read as closing the dialog. */
 function buttonOf({ word }: Action): string {
   return t(word === 'Cancel' ? 'Confirm the cancellation' : word);
 }
 
-/** Refuses unless the run is still in one of the states, and has the same key. */
+/** Changes one run. Throws unless the run is still in one of the states, and has the same key. */
 async function changeExactly(verb: Action['verb'], run: Run, states: readonly RunState[]): Promise<void> {
   const body = { filter: filterOf({ tenantId: run.tenantId }, states), keys: [run.processInstanceKey] };
   let [pageToken, isSkipped]: [unknown, boolean] = [undefined, false];
@@ -148,7 +157,8 @@ async function askForOne(action: Action, run: Run): Promise<void> {
     async run({ fromStep, input }) {
       const corrected = input === undefined || input === inputs[0]?.value ? undefined : checkedInput(input);
       if (action.verb === 'retry' && (!isOpen || fromStep || corrected !== undefined)) return await restart(run, fromStep, corrected);
-      // A run that goes on changes its state by itself. A failed one does so only if somebody has retried it.
+      // An active run changes its state by itself, so any state that the action allows will do. A failed run must still be failed:
+      // otherwise somebody else has retried it.
       await changeExactly(action.verb, run, state === 'FAILED' ? [state] : action.states);
       if (action.verb === 'deletion') go(runsAddress({ tenantId, type, state: 'FAILED' }));
     },
@@ -195,17 +205,20 @@ async function reachOf(selection: Selection, filter: Filter<'runs'>): Promise<Re
     n,
   });
   if (n <= items.length) return { text, keys: keysOf(items) };
-  // The broker's filters cannot leave errors out.
+  // The broker's bulk filter cannot exclude errors, so the action is limited to the listed keys.
   if (selection.exceptErrors)
     return { text: t('This applies to the newest {n} runs that match.', { n: items.length }), keys: keysOf(items) };
   return { text, before: new Date(Math.max(...items.map(({ startDate }) => Date.parse(startDate))) + 1) };
 }
 
-/** `listed`: some of the runs, or with `areAll` the only ones that are changed. */
+/**
+ * Asks about an action on many runs. With `areAll`, `listed` are exactly the runs to change. Otherwise they are a sample of those that
+ * match `selection`.
+ */
 async function askForMany(action: Action, selection: Selection, listed: readonly Run[], areAll: boolean): Promise<void> {
   const title = `${t(action.word)}: ${areAll ? t('{n} runs', { n: listed.length }) : scopeOf(selection)}`;
   const offered = selection.state === undefined ? action.states : [selection.state];
-  // Chosen runs that have failed keep to that state, as a single one does.
+  // If all ticked runs have failed, each must still be failed when the action reaches it, as with a single run.
   const states = areAll && listed.every(({ state }) => state === 'FAILED') ? (['FAILED'] as const) : offered;
   const { text, keys, before }: Reach = areAll
     ? { text: '', keys: keysOf(listed) }
@@ -260,7 +273,8 @@ interface ManyProps {
 export function ActionsOnMany({ selection, listed, chosen }: ManyProps): JSX.Element | null {
   const runs = chosen ?? listed;
   if (!runs.some((run) => ACTIONS.some((action) => fits(action, run)))) return null;
-  // The broker's filters have no search, and without a state one click would repeat all that has ever completed.
+  // No action on all matches is offered with a search text, which the broker's bulk filter lacks. Nor without a state, where one click
+  // would repeat every run that has ever completed.
   if (chosen === undefined && (selection.state === undefined || selection.find !== undefined))
     return <span class="right dim">{t('Select runs to act on them.')}</span>;
   return (

@@ -1,4 +1,4 @@
-/** The view of runs: by job type and state, with tags and a search. */
+/** The view that lists runs (enqueued jobs) by job type and state, with filters for queue and tags, and a search. */
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';

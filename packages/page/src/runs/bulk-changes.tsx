@@ -1,4 +1,7 @@
-/** Retries, cancels or deletes many runs page by page, and shows how far that is on every view. */
+/**
+ * Retries, cancels or deletes many runs (enqueued jobs), and shows the progress above every view. The browser drives this, one request for
+ * each page of runs, so the tab must stay open.
+ */
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { ownCommand } from '../api.ts';
@@ -30,7 +33,7 @@ const SKIPPED = {
 
 const shown = signal<ReadonlyMap<BulkChange, Progress>>(new Map());
 
-/** Counts up when a change begins or ends, so that a list drops its ticks and the rows that it holds. */
+/** Is incremented when a change begins or ends, so that a list of runs clears its checkboxes and reloads its rows. */
 export const bulkChangeCount = signal(0);
 
 addEventListener('beforeunload', (event) => {

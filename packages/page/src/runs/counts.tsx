@@ -1,4 +1,4 @@
-/** The numbers of runs by job type and state. Each leads to its runs. */
+/** The numbers of runs (enqueued jobs) by job type and state, as tabs and as a table. Each number links to its runs. */
 import type { JSX } from 'preact';
 import { StateWord } from '../parts/state.tsx';
 import { withTenants } from '../tenants.ts';
@@ -88,7 +88,7 @@ export function TypeTable({ types }: { readonly types: readonly TypeCounts[] }):
   );
 }
 
-/** Stands where a process has its diagram. */
+/** The counts of one job type. The overview shows them where it would show the diagram of a process. */
 export function CountsOfType({ type, tenantId }: Pick<TypeCounts, 'type' | 'tenantId'>): JSX.Element {
   const { value = [] } = useAnswer('counts', countRuns);
   return <TypeTable types={value.filter((one) => one.type === type && one.tenantId === tenantId)} />;

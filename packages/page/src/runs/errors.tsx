@@ -1,4 +1,4 @@
-/** Why runs have failed: the groups of errors, and the failure of one run. */
+/** Why runs (enqueued jobs) have failed: the groups of errors, and the failure of one run. */
 import type { JSX } from 'preact';
 import { JobTrace } from '../parts/explanation.tsx';
 import { Mark } from '../parts/state.tsx';

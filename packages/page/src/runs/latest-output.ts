@@ -1,6 +1,10 @@
-/** Which output of a run the page keeps. */
+/**
+ * The buffer of a run's latest output on the page: the items (*pieces*) that the handler of an enqueued job has emitted. When the handler's
+ * code executes again, as after a failure, the broker discards the *part* of the output that the earlier try emitted, and those pieces are
+ * dropped here.
+ */
 
-/** Most outputs, and most of their characters. */
+/** The most pieces that are kept, and the most characters in all of them. */
 const PIECES_MAX = 2_000;
 const CHARACTERS_MAX = 200_000;
 
@@ -8,9 +12,12 @@ export interface Piece {
   readonly name: string;
   readonly step: string | undefined;
   readonly execution: number;
-  /** Absent in output from before an upgrade, which only a higher execution of its step replaces. */
+  /**
+   * The number of its part. Output that an older release has stored has none; such a piece is dropped when its step has output with a
+   * higher `execution`.
+   */
   readonly part?: number | undefined;
-  /** The member `text` of an output that has no other, as the tokens of an agent do. Otherwise JSON. */
+  /** If the output's only member is `text`, as with the tokens of an AI agent: that string. Otherwise the output as JSON. */
   readonly text: string;
   readonly isText: boolean;
 }

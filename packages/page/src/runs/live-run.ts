@@ -1,4 +1,7 @@
-/** Follows the events of the run that the page shows. While they do not come, the page has only the history. */
+/**
+ * Follows the server-sent events of the run (an enqueued job) that the page shows: its state, progress and output. Without that stream, the
+ * page has only the history, the database that answers queries with some delay.
+ */
 import { signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { changes, followsRun, isAtRest, REFRESH_MS } from '../connection.ts';
@@ -32,14 +35,14 @@ export class LiveRun {
     this.#key = key;
   }
 
-  /** Undefined while the events may be out of date. */
+  /** The state from the event stream; undefined while the stream is disconnected, because it may be out of date. */
   get state(): RunState | undefined {
     return this.#isConnected.value || this.#hasEnded.value ? this.#state.value : undefined;
   }
 
-  /** Returns what stops it. */
+  /** Starts to follow the run. Returns a function that stops it. */
   start(): () => void {
-    // A hidden page gives its connection back, and continues behind its cursor.
+    // A hidden tab closes its connection, and later resumes after the last event that it has received.
     const adjust = (): void => (document.hidden ? this.#close() : this.#open());
     const timer = setInterval(adjust, REFRESH_MS);
     document.addEventListener('visibilitychange', adjust);
@@ -102,7 +105,8 @@ export class LiveRun {
 export function useLiveRun(run: Run): LiveRun {
   const live = useMemo(() => new LiveRun(run.processInstanceKey), [run.processInstanceKey]);
   useEffect(() => live.start(), [live]);
-  // The steps and the log of a running handler have no events.
+  // The view may stop polling if the history has caught up with the stream. Not while the handler runs: its steps and log lines cause no
+  // events.
   const isQuiet = live.state === run.state && run.state !== 'RUNNING';
   useEffect(() => {
     isAtRest.value = isQuiet;

@@ -1,4 +1,4 @@
-/** One run: its state, its output, its timeline, its input and its result. */
+/** The view of one run (an enqueued job): its state, its output, its timeline, its input and its result. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { namesOfRun } from '../../../../broker/src/core/protocol/job-definition.ts';
@@ -74,7 +74,7 @@ function Reason({ run, details }: Props): JSX.Element {
   return <WhyItWaits details={details} />;
 }
 
-/** A run that was started again leads to the new one, unless the address asks for this one. */
+/** Links between a run and its retry, which has a new key. It redirects to the retry, unless the URL has the parameter `stay`. */
 function Restarts({ nextKey }: { readonly nextKey: string | null }): JSX.Element {
   const { path, query } = address.value;
   const { earlier, stay } = query;

@@ -1,4 +1,4 @@
-/** Reads runs from the history. */
+/** Reads runs (enqueued jobs) from the history, the broker's database for queries. Each run is also a process instance. */
 
 import { isJobDefinition, jobProcessId } from '../../../../broker/src/core/protocol/job-definition.ts';
 import { countRunTypes } from '../../../../broker/src/summaries/state-counts.ts';
@@ -17,10 +17,11 @@ export interface TypeCounts {
   readonly capped: readonly RunState[];
 }
 
-/** The newest come first, behind those whose id is exactly the text of the search. */
+/** Lists runs: first those whose id is exactly the search text, then the other matches, the newest first. */
 export async function listRuns(selection: Selection, limit: number, only: Filter<'runs'> = {}): Promise<Page<'runs'>> {
   const { type, find, exceptErrors, ...others } = selection;
-  // With the process, SQLite would choose its index and not those of the search.
+  // A search filters by `type` and not by process id, because SQLite would otherwise prefer the index of the process to those of the
+  // search.
   const which = find === undefined ? { processDefinitionId: type && jobProcessId(type) } : { type, $or: searchFilters(find) };
   const errors = exceptErrors && { errorHashCode: { $notIn: exceptErrors } };
   const filter = { ...others, ...which, ...errors, nextKey: { $exists: false }, isEndUnknown: false, ...only };
@@ -32,7 +33,7 @@ export async function listRuns(selection: Selection, limit: number, only: Filter
   return withExactFirst(found, exact);
 }
 
-/** The runs that these instances are. */
+/** Returns the runs among these instances, with the details that only runs have. */
 export async function runsAmong(instances: readonly Item<'processInstances'>[]): Promise<readonly Run[]> {
   const $in = instances
     .filter((one) => isJobDefinition({ versionTag: one.processDefinitionVersionTag }))
@@ -66,7 +67,10 @@ export async function runErrors(about: Statistics['runErrors']['about']): Promis
   return (await statistics('runErrors', about)).toSorted((one, other) => other.count - one.count);
 }
 
-/** An error lasts until its runs are retried or dismissed. That of a called run is its caller's, which fails in turn or handles it. */
+/**
+ * The errors that need a person: those with runs that have an incident or can be retried. That leaves out the ended failures of called
+ * runs, because the caller handles them or fails in turn.
+ */
 export async function urgentRunErrors(): Promise<readonly RunError[]> {
   return (await runErrors({})).filter(({ incidentCount, isRetriable }) => incidentCount > 0 || isRetriable);
 }

@@ -1,4 +1,4 @@
-/** The runs that an address selects, the newest first, with the actions on them. */
+/** The list of the runs (enqueued jobs) that the URL's filters select, the newest first, with the actions on them. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { Pending } from '../parts/pending.tsx';
@@ -19,7 +19,7 @@ const SCAN_PAUSE_MS = 5_000;
 
 const keyOf = ({ processInstanceKey }: Run): string => processInstanceKey;
 
-/** Give it a new key for each selection: no button may stand above the runs of another. */
+/** Render it with a new `key` for each selection, so that its buttons never act on rows that are left from the previous selection. */
 export function RunList({ selection }: { readonly selection: Selection }): JSX.Element {
   const [limit, setLimit] = useState(ROWS);
   // While runs are ticked, the rows stay, so that new runs push none of them out.

@@ -1,4 +1,4 @@
-/** What the handler of a run has emitted. */
+/** Shows the output that the handler of a run (an enqueued job) has emitted while it worked. */
 import type { JSX } from 'preact';
 import { labelled } from '../parts/json.tsx';
 import { t } from '../words.ts';

@@ -1,4 +1,4 @@
-/** A table of runs. On a phone, each is a block. */
+/** A table of runs (enqueued jobs). On a phone, each is a block. */
 import type { JSX } from 'preact';
 import { StateWord } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';

@@ -1,4 +1,4 @@
-/** Which runs an address selects. */
+/** Converts between the URL's query string and the filters of the list of runs (enqueued jobs). */
 
 import { namesOfRun, SEQUENCE_PREFIX } from '../../../../broker/src/core/protocol/job-definition.ts';
 import { commaList, readCommaList } from '../../../../broker/src/summaries/comma-list.ts';
@@ -33,7 +33,7 @@ export interface Selection {
   readonly errorHashCode?: number | undefined;
   /** Failed runs with none of these errors. */
   readonly exceptErrors?: readonly number[] | undefined;
-  /** A key, the beginning of an id, a sequence, or `field=value` of the input. */
+  /** The search text: a key, the beginning of an id, a sequence, or `field=value` of the input. */
   readonly find?: string | undefined;
 }
 
@@ -74,7 +74,7 @@ export function runsAddress({ tenantId, type, queue, state, tags, errorHashCode,
   });
 }
 
-/** Each alternative has an index, which a pattern would not use. */
+/** The alternatives of a search. The prefix of an id is searched as a range, because a LIKE pattern would not use the index. */
 export function searchFilters(text: string): readonly Filter<'runs'>[] {
   const [, name, value = ''] = /^(.+?)\s*=\s*(.*)$/.exec(text) ?? [];
   return [
@@ -85,12 +85,15 @@ export function searchFilters(text: string): readonly Filter<'runs'>[] {
   ];
 }
 
-/** Its id, or else its key. A called run has the business id of its caller. */
+/**
+ * The name to show for a run: its id, or else its key. A run that another one has called shows its key, because its business id is the
+ * caller's.
+ */
 export function nameOfRun({ businessId, parentProcessInstanceKey, processInstanceKey }: Run): string {
   return (parentProcessInstanceKey === null && namesOfRun(businessId ?? '').id) || processInstanceKey;
 }
 
-/** A job counts its next attempt as soon as one has failed. */
+/** The attempt to show. A job's counter advances as soon as an attempt fails, so it is one too high for a failed run. */
 export function attemptOf({ state, attempt }: Run): number {
   return state === 'FAILED' ? Math.max(1, attempt - 1) : attempt;
 }

@@ -62,7 +62,7 @@ async function askToCancel(instances: Instances): Promise<void> {
   });
 }
 
-/** The elements to which instances can be moved that are at the element of the filter. */
+/** The elements to which instances can be moved from the element in the filter `at`. None without that filter. */
 function useTargets(query: Query): readonly { readonly value: string; readonly label: string }[] {
   const { at } = query;
   const elements = useElementsOfFilter(query);
@@ -71,7 +71,7 @@ function useTargets(query: Query): readonly { readonly value: string; readonly l
     .map(({ id, name }) => ({ value: id, label: name }));
 }
 
-/** The instances are counted first, so each question names their number. */
+/** The instances are counted first, so each confirmation dialog names their number. */
 export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element | null {
   const [isCounting, setCounting] = useState(false);
   const [problem, setProblem] = useState<string>();

@@ -1,4 +1,7 @@
-/** Says how many times the span of a backfill has, while its fields are edited. */
+/**
+ * A live preview in the dialog of a backfill, which starts a schedule's past occurrences: it counts the occurrences between the two dates
+ * while they are edited.
+ */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isProblem } from '../../../../broker/src/core/protocol/problem.ts';
@@ -6,7 +9,7 @@ import { brokerNowMs } from '../broker-clock.ts';
 import type { Schedule } from '../schedules.ts';
 import { t } from '../words.ts';
 
-/** The broker refuses a span with more times. */
+/** The broker refuses a backfill with more occurrences. */
 const TIMES_MAX = 1_000;
 
 /** Undefined if this browser lacks the time zone of the schedule. */

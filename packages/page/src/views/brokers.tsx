@@ -122,7 +122,7 @@ function Zone({ location }: Pick<Broker, 'location'>): JSX.Element {
   );
 }
 
-/** The feature level, and how far an upgrade is. */
+/** The feature level (the version of the formats that the cluster writes), and how far a rolling upgrade is. */
 function Upgrade({ featureLevel: level, builds }: Pick<ClusterState, 'featureLevel' | 'builds'>): JSX.Element {
   const { membersOf, nextLevel } = upgradeState(level, builds);
   return (

@@ -1,4 +1,7 @@
-/** The changes of the list of clusters. Each says first what will happen. */
+/**
+ * The buttons that change the list of clusters of a fleet (several clusters behind one proxy). Each asks for confirmation, and says what
+ * will happen. The *home* is the cluster that takes deployments, and a *foreign* cluster speaks only Zeebe's protocol.
+ */
 import type { JSX } from 'preact';
 import { type Fleet, type FleetCluster, ownCommand } from '../api.ts';
 import { changes } from '../connection.ts';
@@ -8,7 +11,7 @@ import { may } from '../permissions.ts';
 import { t } from '../words.ts';
 import { askToMove, targetsOf } from './cluster-move.tsx';
 
-/** The list is not part of the history, so no notice of a change comes from a broker. */
+/** Sends a change, and refreshes the views itself, because the broker's change events do not cover the list of clusters. */
 async function change(path: string, body: object = {}): Promise<void> {
   await ownCommand(`/clusters${path}`, body);
   changes.value++;

@@ -1,4 +1,4 @@
-/** The clusters of the fleet: what each does, how it is, and what is left in it. */
+/** The view of a fleet (several clusters behind one proxy): each cluster's state, health and load, and the work that is left in it. */
 import type { JSX } from 'preact';
 import { type Fleet, type FleetCluster, fleetOf } from '../api.ts';
 import { ActionButton } from '../parts/action-button.tsx';

@@ -96,7 +96,7 @@ function Table({ table, evaluatedInputs, matchedRules }: Evaluated & { readonly 
   );
 }
 
-/** What the history knows without the file. */
+/** Only the evaluated inputs, for a decision without a table, or whose DMN file cannot be loaded. */
 function InputList({ evaluatedInputs }: Evaluated): JSX.Element {
   return (
     <dl>

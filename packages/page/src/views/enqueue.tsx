@@ -30,7 +30,7 @@ function showRun({ processInstanceKey, repeated }: Readonly<Record<string, unkno
   });
 }
 
-/** For a dialog, which would otherwise stay open over the run. */
+/** A link to the enqueued job's run. It closes its dialog, which would otherwise stay open over the new view. */
 export function RunLink({ processInstanceKey }: { readonly processInstanceKey: string }): JSX.Element {
   return (
     <a class="go" href={link(`/runs/${processInstanceKey}`)} onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}>

@@ -34,11 +34,11 @@ import { useAnswer } from '../use-answer.ts';
 import { useKept } from '../use-chosen.ts';
 import { clock, count, t, total } from '../words.ts';
 
-/** Instances that are tried before the rest of a large group. */
+/** A large group offers to retry only so many instances first, as a test. */
 const FIRST = 10;
 /** Errors of one element that are listed in its row. */
 const TEXTS_MAX = 5;
-/** Resolved incidents at first, and those that the button below adds. */
+/** How many resolved incidents are listed at first, and how many each click on "more" adds. */
 const ROWS = 50;
 
 /** A cause, and the filters that its incidents were counted with. */
@@ -47,8 +47,10 @@ interface CauseProps {
   readonly query: Query;
 }
 
-/** Says whether the step has succeeded after its last incident. */
-/** The success of another says that a retry may help. It says nothing about these. */
+/**
+ * Says whether another instance has passed the element since its last incident. That suggests that a retry may help, but does not mean
+ * that these instances are repaired.
+ */
 export function WorksNow({ lastCompletionTime, lastCreationTime }: Pick<Cause, 'lastCompletionTime' | 'lastCreationTime'>): JSX.Element {
   if (lastCompletionTime !== null && lastCompletionTime > lastCreationTime)
     return <span class="dim">{t('another passed {time}', { time: clock(lastCompletionTime) })}</span>;
@@ -85,7 +87,7 @@ function Offer({ cause, query, element }: CauseProps & { readonly element: strin
   );
 }
 
-/** The stack trace or the conditions of the latest incident stand for all. */
+/** Shows the stack trace or the gateway conditions of the latest incident, as an example for the whole group. */
 function Latest({ cause, query }: CauseProps): JSX.Element | null {
   const filter = incidentsOf(cause, query);
   const incident = useAnswer(JSON.stringify(filter), () =>
@@ -206,7 +208,7 @@ function ChooseGrouping({ by, query }: { readonly by: Grouping; readonly query: 
   );
 }
 
-/** The filters of an address, without what is chosen in the list. */
+/** The filters of a URL, without what is chosen in the list. */
 function filtersOf({ process, tenant, from, to }: Query): Query {
   return { process, tenant, from, to };
 }
@@ -281,7 +283,7 @@ function Filters({ query }: { readonly query: Query }): JSX.Element {
   );
 }
 
-/** What failed in the time of the address, and is repaired. `isAlone`: there are no open incidents above it. */
+/** Lists the incidents that were raised in the URL's time window and are resolved. `isAlone`: no open incidents are listed above. */
 function Resolved({ query, isAlone }: { readonly query: Query; readonly isAlone: boolean }): JSX.Element | null {
   const [limit, setLimit] = useState(ROWS);
   const filter = { ...incidentFilter(query), state: 'RESOLVED' } as const;

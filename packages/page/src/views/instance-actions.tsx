@@ -1,4 +1,4 @@
-/** The actions on one instance, each with a question that says what will happen. */
+/** The actions on one instance, each with a confirmation dialog that says what will happen. */
 
 import type { JSX } from 'preact';
 import { cancel, migrate, move, setVariable } from '../actions.ts';
@@ -53,7 +53,7 @@ export function Actions({ details: { instance, elements }, isJob }: ActionsProps
   const { processDefinitionKey, processDefinitionId, processInstanceKey } = instance;
   const known = useElements([processDefinitionKey]).get(processDefinitionKey);
   const active = elements.filter(({ state, type }) => state === 'ACTIVE' && type !== 'PROCESS');
-  // If only one item of a multi-instance activity ended, the others would take its outgoing flows as well.
+  // A multi-instance activity can be moved only as a whole: if only one iteration ended, the others would still take its outgoing flows.
   const bodies = new Set(active.filter(({ type }) => type === 'MULTI_INSTANCE_BODY').map((body) => body.elementInstanceKey));
   const movable = active.filter(
     (one) => bodies.has(one.elementInstanceKey) || !(AROUND_OTHERS.has(one.type) || bodies.has(one.elementInstanceScopeKey)),

@@ -1,4 +1,7 @@
-/** Reads what the view of one instance shows. Of a very large one, that is its beginning, its end and what is in trouble. */
+/**
+ * Loads the data for the view of one process instance. Of a very large instance it loads only the first and the last items, and the
+ * elements that are active or have an incident.
+ */
 import { type CollectionName, type Filter, type Item, type Statistics, search, statistics } from '../api.ts';
 import { titleOfElement } from '../elements.ts';
 import { runsAmong } from '../runs/queries.ts';
@@ -10,7 +13,7 @@ const BETWEEN_MAX = 100;
 /** Levels of scopes around those that are read, too. */
 const SCOPE_DEPTH_MAX = 8;
 const VARIABLES_MAX = 1_000;
-/** Of more variables than that, the local ones that are shown. The timeline has those of each element. */
+/** If there are more variables than `VARIABLES_MAX`, only so many local ones are shown. The timeline has those of each element. */
 const LOCAL_VARIABLES_MAX = 20;
 const PAGE_MAX = 10_000;
 
@@ -21,7 +24,7 @@ export interface ElementInstance extends Item<'elementInstances'> {
 
 export interface Details {
   readonly instance: Item<'processInstances'>;
-  /** The run that it is, and the runs that it called. */
+  /** If the instance is an enqueued job (a run): its details as a run. `calledRuns` has those of the jobs that it has called. */
   readonly run: Item<'runs'> | undefined;
   readonly calledRuns: readonly Item<'runs'>[];
   readonly elements: readonly ElementInstance[];
@@ -35,17 +38,17 @@ export interface Details {
   readonly timers: readonly Item<'timers'>[];
   /** Open incidents. Those of instances that it called are not here. */
   readonly incidents: readonly Item<'incidents'>[];
-  /** What has stopped it for a time. */
+  /** Resolved incidents. */
   readonly repaired: readonly Item<'incidents'>[];
   /** Instances that it called. */
   readonly called: readonly Item<'processInstances'>[];
   /** The instance that called it, and so on; the one that nobody called comes first. */
   readonly callers: readonly Statistics['callHierarchy']['item'][];
-  /** The numbers of the passes of multi-instance activities, by their keys. */
+  /** The loop counter of each iteration of a multi-instance activity, by the key of its element instance. */
   readonly passes: ReadonlyMap<string, string>;
   /** The counts of all elements, if `elements` lacks some. */
   readonly counts: readonly Statistics['elements']['item'][] | undefined;
-  /** What was too much to be read whole. */
+  /** Which collections were too large to be loaded completely. */
   readonly isCut: Readonly<Record<'elements' | 'entries' | 'phases' | 'variables', boolean>>;
 }
 

@@ -34,7 +34,7 @@ async function askForValue({ variableKey, name, scopeKey, isTruncated, value }: 
 
 export function Variables({ details: { instance, variables, elements, isCut } }: Props): JSX.Element {
   const names = new Map(elements.map(({ elementInstanceKey, elementName }) => [elementInstanceKey, elementName]));
-  // The variables of a step that has ended are history.
+  // The local variables of an element that has ended can no longer be edited.
   const ended = new Set(elements.filter(({ state }) => state !== 'ACTIVE').map(({ elementInstanceKey }) => elementInstanceKey));
   return (
     <>

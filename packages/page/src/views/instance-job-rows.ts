@@ -1,4 +1,8 @@
-/** The rows of a timeline, and those of one job: its attempts, and the steps, sleeps, waits and calls in them. */
+/**
+ * The row type of an instance's timeline (a Gantt chart), and the rows for one job: its attempts, and within them the durable steps,
+ * sleeps, waits and calls of its handler. They are built from the job's *phases* (periods of running, sleeping or backing off) and from the
+ * *entries* of its journal, one for each step, sleep, wait or call.
+ */
 import { hasForm } from '../../../../broker/src/core/protocol/entry-values.ts';
 import type { Item } from '../api.ts';
 import type { Text } from '../chinese.ts';
@@ -15,7 +19,7 @@ type Job = Item<'jobs'>;
 type Phase = Item<'jobPhases'>;
 type Entry = Item<'journalEntries'>;
 
-/** In the order in which they are drawn over each other. `other`: what lasts without being any of the rest. */
+/** In the order in which they are drawn over each other. `other`: time that is none of the rest, or unknown. */
 export const KINDS = ['other', 'waiting', 'sleeping', 'backoff', 'incident', 'running', 'failed'] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -48,7 +52,7 @@ export interface TimelineRow extends Span {
 export interface Attempt {
   readonly number: number;
   readonly workers: readonly string[];
-  /** Only that one has a stack trace. */
+  /** Whether this is the job's last failed attempt, the only one whose stack trace is stored. */
   readonly isLastFailure: boolean;
 }
 
@@ -77,7 +81,7 @@ function segmentOf({ phase, outcome, from, to }: Part): Segment {
   return { kind: phase === 'SLEEPING' ? 'sleeping' : 'backoff', from, to };
 }
 
-/** Each attempt with the pauses in it and behind it. A delay comes before the first. */
+/** Groups the phases by attempt, each with the sleeps within it and the backoff after it. A delay before the first attempt is left out. */
 function byAttempt(parts: readonly Part[]): Part[][] {
   const attempts: Part[][] = [];
   let isOver = true;
@@ -132,7 +136,7 @@ function entryNote({ state, kind, value, dueDate, target, correlationKey }: Entr
     .join(', ');
 }
 
-/** The sleeps between the tries of a step. Such a one has the step's name, and follows its failure. */
+/** Finds the sleeps that are backoffs between the tries of a step. Such a sleep has the step's name, and follows its failure. */
 export function backoffsIn(entries: readonly Entry[]): ReadonlySet<Entry> {
   const latest = new Map<string, Entry>();
   const backoffs = new Set<Entry>();
@@ -172,14 +176,14 @@ export interface JobFacts {
   readonly entries: readonly Entry[];
   /** Whether some phases were not read. */
   readonly isCut: boolean;
-  /** Whether an only attempt gets a row, too, unless it has steps. */
+  /** Whether a job with a single attempt and no steps still gets a row for that attempt. */
   readonly showsAttempt: boolean;
 }
 
 /** The bar of a job, and the rows below it. */
 export function jobRows({ job, phases, entries, isCut, showsAttempt }: JobFacts): Pick<TimelineRow, 'segments' | 'children'> {
   const parts = partsOf(job, phases);
-  // Only with all its phases is the rest of a job's time a wait.
+  // The time between the known phases counts as waiting for a worker only if no phase is missing.
   const lacksRun = job.state === 'COMPLETED' && !job.phaseStartTime;
   const isWhole = !isCut && !lacksRun && phases.length < JOB_PHASES_MAX && phases.length >= job.failureCount + job.timeoutCount;
   const segments: Segment[] = [{ kind: isWhole ? 'waiting' : 'other', ...spanOf(job.creationTime, job.endTime) }, ...parts.map(segmentOf)];

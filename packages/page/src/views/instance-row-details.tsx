@@ -103,7 +103,10 @@ function Fact({ name, children }: { readonly name: Text; readonly children: Comp
   );
 }
 
-/** How the time of a job divides. Its other segments lie on top of its wait. */
+/**
+ * The time that a row has spent in each state, as text. The `waiting` segment spans the whole row, so the other segments are subtracted
+ * from it.
+ */
 function sharesOf({ segments }: TimelineRow, nowMs: number): string {
   const sumOf = (has: (kind: string) => boolean): number =>
     segments.reduce((sum, { kind, from, to }) => sum + (has(kind) ? Math.min(to, nowMs) - from : 0), 0);
@@ -115,7 +118,7 @@ function sharesOf({ segments }: TimelineRow, nowMs: number): string {
 }
 
 function LocalVariables({ scopeKey }: { readonly scopeKey: string }): JSX.Element {
-  // Variables are found by their instance.
+  // A search for variables needs the key of their process instance, so the element is looked up first.
   const { value } = useAnswer(scopeKey, async () => {
     const [element] = (await search('elementInstances', { filter: { elementInstanceKey: scopeKey } })).items;
     if (element === undefined) return [];

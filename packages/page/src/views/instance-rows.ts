@@ -13,7 +13,7 @@ const WAITING_TYPES: ReadonlySet<string> = new Set(['USER_TASK', 'RECEIVE_TASK',
 /** Types of elements that only say something if they have a name or a problem. */
 const MINOR_TYPES = /^(START|END)_EVENT$|^(EXCLUSIVE|PARALLEL|INCLUSIVE)_GATEWAY$/;
 
-/** Builds the rows of one answer. */
+/** Builds the rows from the data that was loaded for one instance. */
 class Rows {
   readonly #details: Details;
   readonly #model: Elements | undefined;
@@ -108,7 +108,7 @@ class Rows {
     const { counts, elements } = this.#details;
     if (counts === undefined)
       return t('{done} of {all} completed', { done: children.filter(({ state }) => state === 'completed').length, all: children.length });
-    // The counts are those of all runs of this activity.
+    // The counts cover all executions of this activity in the instance, so they can be shown only if this is its only one.
     const isOnly = !elements.some((one) => one.type === type && one.elementId === elementId && one.elementInstanceKey !== key);
     const of = counts.find((one) => one.elementId === elementId);
     return isOnly && of ? t('{done} of {all} completed', { done: of.completed, all: of.completed + of.active + of.canceled }) : undefined;
@@ -148,11 +148,13 @@ export function matching(rows: readonly TimelineRow[], text: string): readonly T
   });
 }
 
-/** Up to so many rows beside each other are all shown. Of more: those at both ends, and some that have an error or go on. */
+/**
+ * Up to so many sibling rows are all shown. With more, only those at both ends are shown, and some that have an error or are still active.
+ */
 export const SIBLINGS_MAX = 30;
 const AT_END = 5;
 const NOTABLE_MAX = 10;
-/** Among more rows than this, one is folded unless it has an error or goes on. */
+/** With more sibling rows than this, each is folded unless it has an error or is still active. */
 const UNFOLDED_MAX = 12;
 
 /** A row as it is shown, or some that are left out. */

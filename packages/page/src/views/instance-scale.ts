@@ -14,7 +14,7 @@ export interface Piece extends Span {
 }
 
 const SHORTENED_MAX = 8;
-/** A pause is shortened if it is at least this long, and so many times as long as all that keeps its scale. */
+/** A pause is shortened if it is at least this long, and `PAUSE_FACTOR` times as long as all the time that is not shortened. */
 const PAUSE_MS_MIN = 1_000;
 const PAUSE_FACTOR = 2;
 /** The share of the axis of one shortened pause, and of all. */
@@ -35,7 +35,9 @@ function pausesOf(whole: Span, all: readonly Span[], busy: readonly Span[]): Spa
   });
 }
 
-/** The pauses that would crowd out everything else, in their order. `busy` are among `all`. */
+/**
+ * The pauses that would crowd out everything else, in their order. `all` are the spans of all bars, and `busy` those in which work is done.
+ */
 export function longPauses(whole: Span, all: readonly Span[], busy: readonly Span[]): readonly Span[] {
   const longest = pausesOf(whole, all, busy)
     .sort((left, right) => right.to - right.from - (left.to - left.from))

@@ -1,4 +1,4 @@
-/** One instance: why it waits, its timeline, its diagram, and its data. A run has a view of its own. */
+/** One instance: why it waits, its timeline, its diagram, and its data. An enqueued job (a run) is shown by `OneRun` instead. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { isJobDefinition } from '../../../../broker/src/core/protocol/job-definition.ts';
@@ -167,7 +167,7 @@ export function Instance({
   const more = READ_LIMITS.find((one) => one > limit);
   const readMore = more === undefined ? undefined : () => setLimit(more);
   if (details.run !== undefined) return <OneRun run={details.run} details={details} onReadMore={readMore} />;
-  // An incident without a job comes from the variables, and a decision may have set those.
+  // An incident without a job is caused by variables, and a decision may have set those. So the decisions are then shown beside it.
   const mayBeDecision = details.incidents.some(({ jobKey }) => jobKey === null);
   return (
     <>

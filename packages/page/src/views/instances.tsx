@@ -1,4 +1,4 @@
-/** The list of instances. Its filters are the address. */
+/** The list of instances. Its filters are the parameters of the URL. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { go, link, type Query } from '../address.ts';
@@ -22,7 +22,9 @@ import { ActionsOnAll } from './actions-on-all.tsx';
 const ROWS = 50;
 /** Most process definitions that can be chosen. */
 const DEFINITIONS_MAX = 1_000;
-/** The choice of an address that names a process of several tenants, or one that the list lacks. */
+/**
+ * The value of the extra option in the process list, for a URL that names a process which several tenants have, or which the list lacks.
+ */
 const AS_NAMED = 'as named';
 
 /** The heading: how many match. */
@@ -63,7 +65,7 @@ function StateTabs({ query }: { readonly query: Query }): JSX.Element {
 interface FiltersProps {
   readonly query: Query;
   readonly definitions: readonly Item<'processDefinitions'>[];
-  /** The texts of the errors that there are, by their code in the address. */
+  /** The texts of the errors that there are, by their code in the URL. */
   readonly errors: ReadonlyMap<string, string>;
 }
 
@@ -74,7 +76,7 @@ interface ChoiceProps {
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** Actions on all use every filter of the address, so its value is shown even if no option has it. */
+/** A drop-down list for one filter. Bulk actions obey every filter of the URL, so its value is shown even if no option has it. */
 function Choice({ name, query, options }: ChoiceProps): JSX.Element {
   const value = query[name] ?? '';
   const all = value === '' || options.has(value) ? options : new Map([...options, [value, value]]);

@@ -1,4 +1,6 @@
-/** The open jobs of a type, or all that were created in the time of the address. The oldest come first. */
+/**
+ * Lists the open jobs of a type or, if the URL selects a time window, all its jobs that were created in that window. The oldest come first.
+ */
 import type { JSX } from 'preact';
 import { link, type Query } from '../address.ts';
 import { type Filter, type Item, search } from '../api.ts';
@@ -16,7 +18,7 @@ import { clock, count, t } from '../words.ts';
 
 const ROWS = 20;
 
-/** The history keeps no phase for a suspension. */
+/** The phases that can be filtered by, with their values in the URL. "Suspended" is not among them, because it is not stored with a job. */
 const LISTED = { WAITING: 'waiting', RUNNING: 'running', SLEEPING: 'sleeping', BACKING_OFF: 'backingOff', STOPPED: 'stopped' } as const;
 const STATE_OF = { WAITING: 'waiting', RUNNING: 'running', SLEEPING: 'sleeping', BACKING_OFF: 'retrying', STOPPED: 'failed' } as const;
 const CHOICES = Object.keys(LISTED) as readonly (keyof typeof LISTED)[];
@@ -58,7 +60,7 @@ function State({ job: { state, phase, isSuspended, ofRun } }: { readonly job: Jo
 function JobRow({ job }: { readonly job: Job }): JSX.Element {
   const { instance, phase, processDefinitionId, attempt, worker, deadline, creationTime } = job;
   const to = link(`/instances/${job.processInstanceKey}`);
-  // Without a next attempt in sight, it is the one that failed.
+  // A job's counter advances when an attempt fails. If no further attempt is due, the one that failed is shown.
   const hasFailed = phase === 'STOPPED' || job.state === 'ERROR_THROWN';
   const error = headOf(job.errorMessage ?? '');
   return (

@@ -1,4 +1,7 @@
-/** The limits of job types, with their use and their busiest keys. */
+/**
+ * The views and dialogs of the concurrency and rate limits of job types. A limit can apply separately to each value (*key*) of an
+ * expression, such as a customer; the busiest keys are listed.
+ */
 import type { JSX } from 'preact';
 import { link } from '../address.ts';
 import { type JobLimit, type JobLimitUse, removeLimit, setLimit } from '../limits.ts';
@@ -16,7 +19,7 @@ const UNITS = [
   [1_000, 's'],
 ] as const;
 
-/** As the commands take it: `15m`. */
+/** A period in the form that the CLI takes: `15m`. */
 export function periodText(ms: number): string {
   const [unitMs, unit] = UNITS.find(([size]) => ms % size === 0) ?? [1, 'ms'];
   return `${ms / unitMs}${unit}`;
@@ -33,7 +36,10 @@ export function limitText(limit: JobLimit): string {
   return caps === '' ? t('takes turns by {by}', { by }) : t('{limit} for each {by}', { limit: caps, by });
 }
 
-/** What is no number goes to the broker as it is. For the broker 0 is no cap, the opposite of what a person means by it. */
+/**
+ * Reads a limit's field. Empty becomes 0, which the broker takes as no cap. A typed 0 is refused, because the user would mean the opposite.
+ * Text that is not a number is passed on, so that the broker reports it.
+ */
 function numberOf(text = ''): unknown {
   if (text.trim() !== '' && Number(text) === 0)
     throw new Error(t('A limit is at least 1. To stop all jobs of the type, suspend it under Jobs. For no cap, leave the field empty.'));

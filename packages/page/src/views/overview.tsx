@@ -1,4 +1,4 @@
-/** The first view: what needs a person, and which processes run. Its first line is an answer. */
+/** The start view: what needs a person's attention, summed up in its heading, and which processes run. A *run* is an enqueued job. */
 
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
@@ -173,7 +173,7 @@ function AnswerLine(props: SituationProps & { readonly paused: readonly Schedule
   );
 }
 
-/** The task of an enqueued job has the name of its process. */
+/** An element and its process. The process is left out if it has the same name, as with an enqueued job. */
 function Where({ element, process }: { readonly element: string; readonly process: string }): JSX.Element {
   return (
     <>
@@ -356,12 +356,12 @@ function LiveDiagram({ process }: { readonly process: Process }): JSX.Element {
 export function Overview({ query }: { readonly query: Query }): JSX.Element {
   const [chosenKey, choose] = useState<string>();
   const { value, problem } = useAnswer('overview', situation);
-  // Asked beside it: what needs a person is shown without waiting for this list.
+  // A separate query, so that what needs a person is shown without waiting for this list.
   const latest = useAnswer('latest', latestInstances).value;
   const elements = useElements((value?.incidents ?? []).map(({ processDefinitionKey }) => processDefinitionKey));
   const chosen = useChosen(value?.processes ?? [], ({ processDefinitionKey }) => processDefinitionKey, chosenKey);
   const paused = usePausedSchedules((value?.failedRuns.length ?? 0) + (value?.incidents.length ?? 0));
-  // The charts ask and load while the rest does. Their key keeps them when it comes.
+  // The charts are mounted hidden, so that they load in parallel with the rest. Their `key` keeps them mounted when the rest appears.
   const charts = (
     <div key="charts" hidden={value === undefined}>
       <Charts query={query} />

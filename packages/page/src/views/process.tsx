@@ -143,7 +143,7 @@ interface FiguresProps {
 
 function Figures({ definition: { processDefinitionKey, processDefinitionId, tenantId, version }, figures }: FiguresProps): JSX.Element {
   const elements = useElements([processDefinitionKey]);
-  // The order of the diagram's file is close to that in which instances pass them.
+  // Rows follow the order in the BPMN file, which is close to the order in which instances pass the elements.
   const places = [...(elements.get(processDefinitionKey)?.keys() ?? [])];
   if (figures.length === 0)
     return <p class="empty">{t('No instance has reached an element of this version yet. Click “Start an instance…” above.')}</p>;

@@ -55,7 +55,7 @@ function Incidents({ of, incidents }: { readonly of: Query; readonly incidents: 
   );
 }
 
-/** Stands below the number of running instances, which leaves the suspended ones out. */
+/** The number of suspended instances. It goes below the number of running instances, which leaves them out. */
 export function SuspendedCount({ n, of }: { readonly n: number; readonly of: Query }): JSX.Element | null {
   if (!(n > 0)) return null;
   return (

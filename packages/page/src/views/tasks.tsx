@@ -167,12 +167,13 @@ async function tasksOf(query: Query): Promise<Omit<Page<'userTasks'>, 'items'> &
 export function Tasks({ query }: { readonly query: Query }): JSX.Element {
   const list = JSON.stringify(FILTERS.map((name) => query[name]));
   const { known: value, problem } = useAnswer(list, async () => ({ ...(await tasksOf(query)), list }));
-  // After a change of the filters, the old answer stays for a moment.
+  // After a change of the filters, the old answer stays for a moment. So the choice follows the filters of the answer, not those of the
+  // URL.
   const { item: chosen, isGone } = useKept(value?.items ?? [], ({ userTaskKey }) => userTaskKey, query['task'], value?.list ?? list);
   const [completed, setCompleted] = useState<string>();
   const side = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    // On a narrow screen the form is not beside the list.
+    // On a narrow screen the form is not beside the list, so scroll to it.
     const panel = side.current?.querySelector('aside');
     if (query['task'] !== undefined && panel && getComputedStyle(panel).position !== 'sticky') panel.scrollIntoView();
   }, [query]);

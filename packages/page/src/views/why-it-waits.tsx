@@ -29,7 +29,7 @@ interface Waits {
   readonly messages: readonly Item<'messageSubscriptions'>[];
 }
 
-/** A migration leaves a subscription open. */
+/** A subscription whose instance was migrated is still open. */
 const OPEN_SUBSCRIPTION: object = { messageSubscriptionState: { $in: ['CREATED', 'MIGRATED'] } };
 
 async function waitsOf(processInstanceKey: string): Promise<Waits> {
@@ -149,7 +149,10 @@ function TaskReason({ task, element }: { readonly task: Item<'userTasks'>; reado
   );
 }
 
-/** `wait`: the entry of a job's journal, if that is what needs the message. */
+/**
+ * Says which message is awaited. `wait` is set if a job's handler waits for it: it is the entry for that wait in the job's journal of
+ * steps.
+ */
 function MessageReason({
   subscription,
   element,
@@ -246,7 +249,10 @@ function jobStateText({ state, type, deadline, retries, worker, errorMessage, is
   return t('No worker has taken the job {type} yet.', { type });
 }
 
-/** Reading the limits writes a record. A view that read them after each change would never come to rest, ms. */
+/**
+ * How long the list of limits is reused, in milliseconds. Reading the limits writes a record, which counts as a change, so a view that read
+ * them after each change would refresh for ever.
+ */
 const LIMITS_AGE_MS_MAX = 60_000;
 
 /** Links to the suspension or the limit that may keep a waiting job from its workers. */
@@ -265,7 +271,7 @@ function TypeControl({ type, tenantId, queue }: Item<'jobs'> & { readonly queue:
   return value === 'limited' ? <a href={link('/limits', { type })}>{t('Its job type has a limit.')}</a> : null;
 }
 
-/** The reason for one active element. Undefined: another element says it. */
+/** The reason why one active element waits. */
 function ElementReason({ element, details, waits }: ElementProps): JSX.Element | null {
   const isHere = ({ elementInstanceKey }: { readonly elementInstanceKey: string | null }): boolean =>
     elementInstanceKey === element.elementInstanceKey;

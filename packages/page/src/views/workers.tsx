@@ -130,7 +130,7 @@ interface SeenWorker {
 async function workersOf(type: string): Promise<readonly SeenWorker[]> {
   const latest = (filter: object): Promise<Page<'jobs'>> =>
     search('jobs', { filter: { type, ...filter }, sort: [{ field: 'lastUpdateTime', order: 'DESC' }], page: { limit: SEEN_MAX } });
-  // Workers need not give a name.
+  // Workers need not give a name, so the jobs of unnamed workers are found by their lease or their outcome.
   const pages = await Promise.all([
     latest({ worker: { $neq: '' } }),
     latest({ worker: '', deadline: { $exists: true }, state: { $notIn: ANSWERED } }),
