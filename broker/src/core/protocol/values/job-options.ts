@@ -1,20 +1,35 @@
-/** The options of an enqueued job, as records hold them. A default is the initial value, so nothing is written for it. */
+/**
+ * The options of a run (an enqueued job), as log records hold them. A default is the field's initial value, so nothing is written for it.
+ *
+ * A run can have an id, which keeps a second run with that id from starting, and can be in a *sequence*: runs that execute one after
+ * another. A *debounced* run waits before it starts, and a later call with the same id replaces its input. The *journal* of a run has the
+ * results of its handler's durable steps.
+ */
 import { enumValue, type FieldValue, flag, hintSince, int, remoteKey, shape, since, text } from '../field.ts';
 import { ATTEMPTS_DEFAULT } from '../job-definition.ts';
 import { backoffProblem } from '../stored-backoff.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** Those who wait for a result or watch a run must see its end, so neither a size nor a run's `keep` takes it sooner. Milliseconds. */
+/**
+ * The shortest time for which an ended run is kept, in milliseconds. Callers that wait for a result or watch a run must see its end, so
+ * neither a size limit nor the run's `keep` option removes it sooner.
+ */
 export const RUN_KEEP_MS_MIN = 30_000;
 
 /** The format of the values and journals of today's runs. Records and the contract call it `edition`. Older callers have format 0. */
 export const FORMAT = 2027;
 
-/** In the order of their numbers in the contract. RESTART is that of a retry: it fails unless the run with the id has ended. */
+/**
+ * What an enqueue does if its id is taken, in the order of the numbers in the gRPC contract. Retries use RESTART, which fails unless the
+ * run with the id has ended.
+ */
 export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as const;
 
-/** The bits of `unsetOptions`: what the caller has left to the definition of a worker. The contract has the same. */
+/**
+ * The bits of `unsetOptions`: the options that the caller has not set, so that a worker's definition of the job may set them. `end` is what
+ * happens after the last attempt. The gRPC contract has the same bits.
+ */
 export const UNSET = { attempts: 1, backoff: 2, end: 4, all: 7 } as const;
 
 /**
@@ -24,7 +39,7 @@ export const UNSET = { attempts: 1, backoff: 2, end: 4, all: 7 } as const;
 export const appendedOptions = {
   /** Bits of {@link UNSET}. In the command JOB FAIL: the options that the worker's definition sets, with their values beside it. */
   unsetOptions: hintSince(6, int()),
-  /** Of a retry: when the first of its runs was enqueued. It gets the early messages since then. */
+  /** Of a retry: when the original run was enqueued. The retry can still receive the unclaimed messages that were published since then. */
   firstEnqueuedAt: hintSince(6, int(-1)),
 };
 
@@ -37,11 +52,11 @@ export const jobOptions = shape({
   debounceMs: int(),
   /** How long the id stays taken after the end. */
   keepIdMs: int(24 * HOUR_MS),
-  /** Of a run that holds an id: the key with which it began. Of an answer: the run that has the id. */
+  /** Of a run that has reserved an id: the key with which it began (a move changes its key). Of an answer: the run that has the id. */
   runKey: remoteKey(),
   /** Of a job with an id: its generated process, within which the id is unique. A migration does not change it. */
   idScope: text(),
-  /** Of a job without an id: which of the jobs with its request id it is, from 1. */
+  /** Of a job without an id: its number among the jobs that were enqueued with the same request id, from 1. */
   requestPart: int(),
   failsWhenExhausted: since(4, flag()),
   /** How long the history keeps the run. -1: as long as any instance. */
@@ -53,20 +68,26 @@ export const jobOptions = shape({
   /** A debounce ends so long after its first call. -1: never. */
   debounceMaxMs: since(4, int(-1)),
   queue: since(4, text()),
-  /** With AFTER: the id has at most one run that has not started, which gets the input, the time and the options of each call. */
+  /** With `ifExists` AFTER: at most one run of the id waits to start. Each further call replaces that run's input, time and options. */
   latestWins: since(5, flag()),
-  /** That of its caller; 0: none. It matters for the limit of failed runs, and workers are told. */
+  /**
+   * The format that the caller uses: {@link FORMAT}, or 0 for an old caller. Workers are told it. A failed run of today's format is never
+   * dropped to make room; new runs are refused instead.
+   */
   edition: since(5, int()),
-  /** Of the retry of a run that has ended: the key of that one. The limit of failed runs does not refuse it. */
+  /** Of a retry: the key of the ended run that it retries. A retry is accepted even when the storage for failed runs is full. */
   retryOf: since(5, remoteKey()),
   /** Of a debounced run that has taken its id from a completed one: the id stays taken until this time. */
   keptUntilMs: since(5, int(-1)),
-  /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
+  /**
+   * Of a run that has both an id and a sequence: the options of its id. `idScope`, `ifExists` and `runKey` above then refer to the
+   * sequence.
+   */
   inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: enumValue(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
   ...appendedOptions,
 });
 
-/** The options that the job of a run keeps, so that they move and are paged out with it. */
+/** The options that still matter after the start. They are stored in the run's job, so they follow it to disk and to other partitions. */
 export const runOptions = shape({
   id: text(),
   attempts: int(ATTEMPTS_DEFAULT),
@@ -81,9 +102,9 @@ export const runOptions = shape({
   hasReceived: flag(),
   /** The job is not the first of its run, or continues a run that has ended. */
   hasRestarted: since(5, flag()),
-  /** The `id` is one within a sequence, so the business id does not tell it. */
+  /** The run is in a sequence. Its business id then names the sequence, so only `id` has the run's own id. */
   isInSequence: since(5, flag()),
-  /** That of its caller; 0: none. */
+  /** The format that the caller uses: {@link FORMAT}, or 0 for an old caller. */
   edition: since(5, int()),
   ...appendedOptions,
 });
@@ -93,7 +114,7 @@ export type RunOptions = FieldValue<typeof runOptions>;
 /** The options of a run whose caller gives none. The initial ones are those of callers with format 0. */
 export const DEFAULT_RUN_OPTIONS: RunOptions = runOptions.complete({ failsWhenExhausted: true, edition: FORMAT });
 
-/** The same for each value of `unsetOptions`. */
+/** The default options for each value of `unsetOptions`, which is the index. */
 export const DEFAULTS_BY_UNSET: readonly RunOptions[] = Array.from({ length: UNSET.all + 1 }, (_, unsetOptions) =>
   runOptions.complete({ ...DEFAULT_RUN_OPTIONS, unsetOptions }),
 );

@@ -1,4 +1,9 @@
-/** Records of runs. `engine/runs/README.md` explains them. */
+/**
+ * Declares the records of runs. A run is an enqueued job, which the engine treats as a process instance with one task. It can have an id,
+ * which is reserved against duplicates, and can be in a *sequence* of runs that execute one after another. Its *journal* has the results of
+ * its durable steps, and its *mailbox* has the messages that were sent to it and are not read yet. The *history* is the database that
+ * answers queries. `engine/runs/README.md` has the details.
+ */
 
 import {
   definitionKey,
@@ -40,7 +45,7 @@ const view = shape({
   state: enumValue(RUN_STATES, 'WAITING'),
   attempt: int(1),
   tags: list(text()),
-  /** Empty: the caller may not read it. */
+  /** The input as JSON. Empty: the caller may not read it. */
   input: longText(),
   error: text(),
   enqueuedAt: int(-1),
@@ -57,10 +62,13 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
 
 /** What the history tells of a run beside its view. */
 const reports = shape({
-  /** The leader knows all of this, and the run has no output. */
+  /**
+   * Whether the following fields are valid, so that the history need not be asked: the leader knows them all, and the run has emitted no
+   * output.
+   */
   areKnown: flag(),
   startedAt: int(-1),
-  /** -1 without a report. `total` is 0 if it is unknown. */
+  /** The progress that the handler has reported; -1 without a report. `total` is 0 if it is unknown. */
   done: int(-1),
   total: int(),
   message: text(),
@@ -72,14 +80,19 @@ export interface RunReports extends FieldValue<typeof reports> {}
 export const runReports: Field<RunReports> & ShapeValues<RunReports> = reports;
 
 /**
- * RUN: GET, CANCEL and RETRY name a run by their key or by its id, and get ANSWERED, which is not written. FREE frees an id if the run
- * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a sequence begin.
- * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
- * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
- * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.
- * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history. SEAL begins the retry `requestId` of a failed
- * run, and UNSEAL ends one that has started no run. SUPERSEDE and SUPERSEDED say that another partition deletes a later run of its id.
- * UNREAD: the run completes with `view.unreadMessages` in its mailbox.
+ * RUN: commands and events about one run. A command with both a key and an id is for all runs of that id on the key's partition.
+ *
+ * - GET, GET_JOURNAL, CANCEL and RETRY name a run by its key or its id. The response ANSWERED is not written to the log.
+ * - FREE releases the reservation of an id, if the run `otherKey` has it.
+ * - LINK and LINKED say that an ended run is continued by the run `otherKey`.
+ * - ADVANCE lets the next run of a sequence begin.
+ * - FAILED precedes the termination of a run that ends as failed.
+ * - SEND and SENT add a message to the mailbox. UNREAD: the run completes with `view.unreadMessages` left in it.
+ * - RESTARTED follows the creation of a new job for the same run. INHERITED: the run gets the mailbox of `processInstanceKey`.
+ * - REFER asks the partition with an id's reservation where the id's runs are, so that the enqueue `requestId` can be forwarded there.
+ * - DELETE deletes an ended run, and DELETED precedes the deletion of its history.
+ * - SEAL closes the mailbox of a failed run while the retry `requestId` copies it. UNSEAL opens it again if that retry started no run.
+ * - SUPERSEDE and SUPERSEDED mark a failed run as replaced by a later run of its id, before another partition deletes that later run.
  */
 export const run = valueType({
   number: 247,
@@ -123,13 +136,13 @@ export const run = valueType({
     /** The runs whose input the caller may see. */
     readScopes: scopes,
     view: runView,
-    /** Of ADVANCE, REFER and FREE. */
+    /** Of ADVANCE, REFER and FREE: the business id names a sequence. */
     isSequence: flag(),
     /** The following are of FAILED. */
     jobKey: key(),
     errorMessage: text(),
     keepMs: int(-1),
-    /** The entries of its journal that the history has cut, and that a retry needs whole. */
+    /** The full texts of the journal entries that the history has truncated, because a retry needs them. */
     longEntries: list(shape({ entryKey: key(), value: entryValue(), failureMessage: errorText() })),
     ...claimFields,
     /** The following are of SEND. */
@@ -138,9 +151,11 @@ export const run = valueType({
     requestId: text(),
     /** The run to start if none is open. An empty input: none. */
     orEnqueue: shape({ input: longText(), tags: list(text()), options: jobOptions }),
-    /** Of SENT. */
+    /** Of SENT: no run was open, so one was started from `orEnqueue`. */
     isEnqueued: flag(),
-    /** Of the answer to GET_JOURNAL, with `jobKey` and `variables`: as in the header of a job. */
+    /**
+     * Of the answer to GET_JOURNAL, which also sets `jobKey` and `variables`: the journal, encoded as a worker gets it in a job's header.
+     */
     journal: longText(),
     /** Of RETRY: the input that replaces the run's. Empty: none. */
     newInput: since(5, longText()),
@@ -158,7 +173,7 @@ export const run = valueType({
     retryOf: since(5, remoteKey()),
     /** Of the answer to GET. */
     reports: since(5, runReports),
-    /** With `requestId`: see the field of a first answer in `lasting-request.ts`. */
+    /** With `requestId`: a hash of the input, which detects a request id that is reused with another input. */
     inputDigest: hintSince(6, text()),
   },
 });
