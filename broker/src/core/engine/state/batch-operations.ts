@@ -1,4 +1,7 @@
-/** The actions with many items that have not ended, and the items that are left. */
+/**
+ * The state of running batch operations, each of which applies one action to many instances or incidents, its items. An item's `place` is
+ * its index in the operation.
+ */
 
 import type { Value } from '../../protocol/value-types.ts';
 import { BATCH_ITEMS_MAX } from '../../protocol/values/batch-operation.ts';
@@ -14,7 +17,7 @@ export type BatchItems = Batch['items'];
 /** Items that share a row. So an item that is done changes a small row, and an end deletes few. */
 const ITEMS_PER_ROW = 100;
 
-/** Rows of one key. Further ones belong to the keys that the operation has reserved. */
+/** Item rows for each key of an operation. A larger operation has reserved further keys, whose row numbers it uses. */
 const ROWS_MAX = BATCH_ITEMS_MAX / ITEMS_PER_ROW;
 
 /** One operation. Its value has no items, and counts those that are done. */
@@ -90,7 +93,7 @@ export class BatchOperations {
     return found.slice(0, max);
   }
 
-  /** Returns a function for all items that are open now. It gets the rows that are paged out now. */
+  /** Takes a snapshot of the open items. The returned function yields them, given the rows that are only in the store at this moment. */
   itemsNow(key: number): (paged: ReadonlyMap<RowKey, object>) => BatchItems {
     const rows = Array.from(rowKeys(key, this.table.get(key)?.total ?? 0), (rowKey) => ({ rowKey, row: this.#items.peek(rowKey) }));
     return (paged) => rows.flatMap(({ rowKey, row }) => (row ?? (paged.get(rowKey) as BatchItemsRow | undefined))?.items ?? []);
@@ -101,7 +104,7 @@ function* rowKeys(operationKey: number, total: number): Iterable<RowKey> {
   for (let place = 0; place < total; place += ITEMS_PER_ROW) yield rowKeyOf(operationKey, place);
 }
 
-/** Keys jump after a restore, and are then too large for the product. */
+/** The key of an item's row: a number if possible. After a restore, keys jump so high that the product overflows, and a string is used. */
 function rowKeyOf(operationKey: number, place: number): RowKey {
   const row = Math.floor(place / ITEMS_PER_ROW);
   const product = operationKey * ROWS_MAX + row;

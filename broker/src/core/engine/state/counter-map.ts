@@ -1,17 +1,17 @@
 /**
- * A hash map from counters to values: open addressing with linear probing, and deletion that moves
- * what follows back (Knuth, TAOCP volume 3, section 6.4, algorithm R). A Map of the language is
- * rebuilt again and again by a steady coming and going; here nothing is allocated until it grows.
+ * A hash map from integers (the engine's keys) to values: open addressing with linear probing and backward-shift deletion (Knuth, TAOCP
+ * volume 3, section 6.4, algorithm R). A built-in Map rehashes again and again under steady insertions and deletions; this one allocates
+ * only when it is resized.
  */
 
 /** Slots at first; a power of two. */
 const SLOTS_MIN = 16;
-/** A map with more slots becomes smaller as soon as most are empty. The others wait for {@link CounterMap.fit}. */
+/** A map with more slots than this shrinks as soon as most are empty. Smaller ones wait for a call of {@link CounterMap.fit}. */
 const SLOTS_KEPT = 1024;
 /** Odd number near 2^32 / golden ratio. Its multiples spread counters with a steady distance evenly (Fibonacci hashing). */
 const SPREAD = 0x9e3779b1 | 0;
 
-/** Not a number stands for an empty slot. */
+/** NaN marks an empty slot, so `key !== key` tests for one. */
 const EMPTY = Number.NaN;
 
 /** Map whose keys are safe integers. */
@@ -55,7 +55,7 @@ export class CounterMap<V> {
     for (let slot = (hole + 1) & this.#mask; ; slot = (slot + 1) & this.#mask) {
       const other = keys[slot] as number;
       if (other !== other) break;
-      // What would have stood in the hole, had it been free, moves there.
+      // An entry moves into the hole if the hole lies on its probe path.
       const distance = (slot - this.#home(other)) & this.#mask;
       if (distance < ((slot - hole) & this.#mask)) continue;
       keys[hole] = other;
@@ -74,7 +74,7 @@ export class CounterMap<V> {
     if (this.#mask >= SLOTS_MIN * 8 && this.#size * 16 < this.#mask) this.#resize((this.#mask + 1) / 4);
   }
 
-  /** Not in the order of the slots: another map that is filled in that order would put all keys into one run. */
+  /** Not in slot order: another map that is filled in that order would get all its keys in one long probe sequence. */
   *entries(): Generator<[number, V]> {
     const stride = this.#home(1) | 1;
     for (let index = 0; index <= this.#mask; index++) {

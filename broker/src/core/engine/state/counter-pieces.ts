@@ -1,4 +1,7 @@
-/** A map of counters that grows in pieces: no rehash of a million entries at once, no limit of 16.7 million. */
+/**
+ * A map from integers (the engine's counted keys) to values that is split into many small hash maps, its pieces. So it never rehashes a
+ * million entries at once, and is not bound to the 16.7 million entries of a built-in Map.
+ */
 import { CounterMap } from './counter-map.ts';
 
 /**
@@ -6,16 +9,16 @@ import { CounterMap } from './counter-map.ts';
  * well under a millisecond.
  */
 export const PIECES = 1024;
-/** So many counters in a row lie in the same piece, as a power of two. So the rows of one age lie in one or two small pieces. */
+/** 2 ** PIECE_BITS consecutive keys share a piece. So rows of about the same age lie in one or two small pieces. */
 const PIECE_BITS = 14;
 
 /** Map from counters to values, split over many small maps. */
 export class CounterPieces<V> {
   readonly #pieces: (CounterMap<V> | undefined)[] = [];
-  /** The piece that became empty last. The others are dropped, because they would take a megabyte for each map. */
+  /** The piece that became empty last, for reuse. Other empty ones are dropped, because they would add a megabyte to each map. */
   #spare: CounterMap<V> | undefined;
   /**
-   * The first counter beyond the newest piece. It begins as no small integer: when V8 has to widen the field later, it discards
+   * The first counter beyond the newest piece. Its initial value is a float, because if V8 had to widen the field later, it would discard
    * the optimized code of the whole engine.
    */
   #end = Number.NEGATIVE_INFINITY;

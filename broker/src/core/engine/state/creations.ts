@@ -1,4 +1,10 @@
-/** What a create asked for beyond the instance itself: tags, a business id, and an early end. */
+/**
+ * Keeps what the request that created a process instance asked for, while the instance runs: tags, business id, an early end, an awaited
+ * result, and the options of an enqueued job (a run). The indexes find instances by business id and by sequence. A sequence is a group of
+ * runs that execute one after another.
+ *
+ * A row that is paged out is only in the store on disk; an engine step that needs it is undone, and repeated after the row is loaded.
+ */
 
 import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -10,17 +16,14 @@ import type { UndoLog } from './undo-log.ts';
 /** One creation, kept while its instance runs. */
 export interface CreationRow {
   readonly value: Value<'PROCESS_INSTANCE_CREATION'>;
-  /**
-   * A called process has what its caller was created with, and its business id need not be the only
-   * one.
-   */
+  /** A called process inherits its caller's tags and business id, so that id does not count as unique. */
   readonly isCalled?: boolean;
 }
 
 /** In `fetchVariables` of a creation: its result has all variables. No variable can have this name. */
 export const ALL_VARIABLES = '*';
 
-/** A business id, with all within which it is unique. */
+/** A business id with the tenant and the process within which it is unique. */
 export type BusinessId = Pick<CreationRow['value'], 'tenantId' | 'bpmnProcessId' | 'businessId'>;
 
 export function isInSequence({ enqueued }: CreationRow['value']): boolean {
@@ -76,7 +79,7 @@ export class Creations {
     this.table.put(processInstanceKey, { value, isCalled: true });
   }
 
-  /** Whether an instance of a process that was not called, with this business id is running. */
+  /** Whether a root instance of the process is running with this business id. */
   isRunning(tenantId: string, bpmnProcessId: string, businessId: string): boolean {
     return this.holderOf(businessName(tenantId, bpmnProcessId, businessId)) !== undefined;
   }
@@ -104,12 +107,12 @@ export class Creations {
     return this.paged.size === 0 ? [] : this.#byBusinessId.paged.of(businessName(tenantId, bpmnProcessId, businessId));
   }
 
-  /** Stops unless the rows with these {@link businessNames} are in memory. So they are read together. */
+  /** Stops the step unless the rows with these {@link businessNames} are in memory, so that they are loaded with one read. */
   requireHolders(names: readonly string[]): void {
     this.paged.require(names.flatMap((name) => this.#byBusinessId.paged.of(name)));
   }
 
-  /** The running instance with a result of {@link businessNames}. */
+  /** The running instance that has one of the {@link businessNames}. */
   holderOf(name: string): number | undefined {
     return this.#byBusinessId.first(name);
   }
@@ -136,7 +139,7 @@ export class Creations {
     this.table.put(processInstanceKey, { ...row, value: { ...row.value, bpmnProcessId, runtimeInstructions } });
   }
 
-  /** Gives a run the options of a later call. It keeps its reservation. */
+  /** Gives a pending run the options of a later call with the same id. It keeps its id reservation. */
   setOptions(processInstanceKey: number, options: CreationRow['value']['enqueued']): void {
     const row = this.table.get(processInstanceKey);
     if (row === undefined) return;
@@ -145,7 +148,7 @@ export class Creations {
     this.table.put(processInstanceKey, { ...row, value: { ...row.value, enqueued } });
   }
 
-  /** Gives a run a reservation. It keeps its options. */
+  /** Links a run to the id reservation `runKey`. It keeps its other options. */
   setRunKey(processInstanceKey: number, runKey: bigint): void {
     const row = this.table.get(processInstanceKey);
     if (row === undefined) return;

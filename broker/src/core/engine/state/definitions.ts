@@ -96,7 +96,7 @@ export class Definitions {
     if (row.value.version > (this.versions.get(name)?.highest ?? 0)) this.versions.put(name, { highest: row.value.version });
   }
 
-  /** A version can arrive again under a new key, see `commands/raise-old-data.ts`. That key counts. */
+  /** After the upgrade of old data, a version can arrive again under a new key (`commands/raise-old-data.ts`). The newer key counts. */
   #newestFirst(tenantId: string, bpmnProcessId: string): readonly ProcessRow[] {
     return this.versionsOf(tenantId, bpmnProcessId).toSorted((a, b) => b.value.processDefinitionKey - a.value.processDefinitionKey);
   }

@@ -1,6 +1,6 @@
 /**
- * Commands on their way from the deployment partition to the others: what is left to be
- * acknowledged, and what was sent when.
+ * The state of distributions: commands, such as deployments, that the deployment partition (partition 1) sends to all others. It holds who
+ * has yet to acknowledge each, and what was sent when.
  */
 
 import type { Value } from '../../protocol/value-types.ts';
@@ -27,10 +27,7 @@ export interface ReceivedRow {
   readonly distributionKey: number;
 }
 
-/**
- * Commands that the deployment partition decided and the other partitions repeat, until all have
- * acknowledged them.
- */
+/** Commands that the deployment partition decided and sends to the other partitions, until all have acknowledged them. */
 export class Distributions {
   readonly table: Table<number, DistributionRow>;
   /** By partition id. */

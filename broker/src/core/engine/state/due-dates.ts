@@ -1,4 +1,4 @@
-/** Due dates of things that have names. */
+/** A priority queue of due dates by name, for things that have no numeric key. */
 import { Heap } from './heap.ts';
 
 interface Entry {
@@ -6,13 +6,13 @@ interface Entry {
   readonly atMs: number;
 }
 
-/** A derived index, the earliest first. Its order depends on names and dates alone. */
+/** An in-memory index, the earliest date first. Its order depends only on names and dates, so it is the same on every replica. */
 export class DueDates {
   readonly #entries = new Map<string, Entry>();
   readonly #isCurrent = (entry: Entry): boolean => this.#entries.get(entry.name) === entry;
   readonly #heap = new Heap<Entry>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.name < b.name), this.#isCurrent);
 
-  /** Undefined: it is never due. */
+  /** Sets the due date of a name; undefined removes it. */
   set(name: string, atMs: number | undefined): void {
     const before = this.#entries.get(name);
     if (before?.atMs === atMs) return;

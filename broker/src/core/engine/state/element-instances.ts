@@ -70,7 +70,10 @@ export interface ElementInstanceRow {
   readonly correlationLock: string;
   /** The native user task of this element; -1 for none. */
   readonly userTaskKey: number;
-  /** Of a process that is called or is no run: see `instance-start.ts`. 0 otherwise, and for one from before early messages. */
+  /**
+   * When a process instance began, which decides the early messages that it gets (`instance-start.ts`). 0 for other elements, for old rows,
+   * and for an enqueued job that nothing has called.
+   */
   readonly startedAt: number;
 }
 
@@ -106,7 +109,7 @@ export function newElementRow(key: number, value: Value<'PROCESS_INSTANCE'>, sta
   };
 }
 
-/** See `plain-runs.ts`. */
+/** Enqueued jobs may be stored as one job row (`plain-runs.ts`). This creates their element rows on demand; false for any other key. */
 export interface RunExpansion {
   expand(elementKey: number): boolean;
 }
@@ -159,7 +162,7 @@ export class ElementInstances {
     return this.get(key)?.flowScopeKey ?? NO_KEY;
   }
 
-  /** Returns what holds the row of an element instance while the step goes on. */
+  /** Returns the cell that holds an element instance's row. It always has the current row, so the caller need not look it up again. */
   cell(key: number): Cell<ElementInstanceRow> | undefined {
     const cell = this.table.cell(key);
     if (cell !== undefined) return cell;
@@ -168,7 +171,7 @@ export class ElementInstances {
     return undefined;
   }
 
-  /** Stops the step if the element instance is paged out, and with it all that lies in its scope. */
+  /** Aborts the engine step if the element instance is only in the store. The step is repeated after the instance is loaded. */
   require(key: number): void {
     this.#plainRuns?.expand(key);
     if (this.#residency.isUnknown(key) && !this.table.has(key)) this.#residency.stop([key]);
@@ -246,9 +249,7 @@ export class ElementInstances {
     else this.#changeFlows(row, [{ targetId, flowId, count: (flowOf(row, flowId)?.count ?? 0) + 1 }]);
   }
 
-  /**
-   * The target is activated: the flow that was taken first is used up; of a join one of each flow.
-   */
+  /** Consumes tokens when their target is activated: the one that arrived first, or for a join one of each incoming flow. */
   consumeFlows(scopeKey: number, targetId: string, isJoin: boolean): void {
     const row = this.#flowsRow(scopeKey);
     const first = row && firstFlowTo(row, targetId);
@@ -306,10 +307,7 @@ export class ElementInstances {
   }
 }
 
-/**
- * A row to be changed before it is put. Written out, so that all rows are objects of one form:
- * reading mixed ones costs ten times as much.
- */
+/** A mutable copy of a row. The fields are written out so that all rows have one hidden class in V8; mixed ones read ten times slower. */
 function copyOf(row: ElementInstanceRow): DraftRow {
   return {
     key: row.key,

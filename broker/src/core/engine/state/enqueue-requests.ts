@@ -1,6 +1,6 @@
 /**
- * The request ids of enqueued jobs without an id. SDKs send one with every job, so a row has only what an answer needs, and the
- * jobs of one call share it.
+ * Deduplicates the enqueueing of jobs without an id, and the sending of messages to jobs (RUN SEND), by request id. SDKs send one with
+ * every job, so a row has only what an answer needs. The jobs of one call, its parts, share a row.
  */
 
 import { NO_KEY } from '../../protocol/key.ts';
@@ -14,11 +14,11 @@ import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
 export interface EnqueueRequestRow {
-  /** When its last job came. */
+  /** When the last job of the request came. */
   readonly atMs: number;
   /** The key of the instance of each part, from the first; -1 for one that has not come. */
   readonly keys: readonly number[];
-  /** Only of a SEND, from feature level 6 on. */
+  /** The hash of the message, to detect a repeat with another one. Only for a SEND, from feature level 6 on. */
   readonly inputDigest?: string;
 }
 
@@ -45,7 +45,7 @@ export class EnqueueRequests {
     return key === undefined ? undefined : { key, isEnqueued: startedKey !== undefined, inputDigest: row?.inputDigest };
   }
 
-  /** Its row has the run that has got the message, and then the one that it has started. */
+  /** Remembers a SEND. `keys` has the run that got the message, and has it a second time if the SEND has started that run. */
   rememberSent({ key, value, timestampMs: atMs }: RecordOf<'RUN'>): void {
     if (value.requestId === '') return;
     this.byAge.expireFew(atMs);
@@ -74,7 +74,7 @@ function nameOf({ tenantId, requestId }: Value<'PROCESS_INSTANCE_CREATION'>): st
   return `${tenantId}\n${requestId}`;
 }
 
-/** It ends with the id of the run, so that a fleet takes that for a routing key which this cluster holds. */
+/** The name of a SEND's row. It ends with the run's id, so that the scan for the ids that a cluster of a fleet still holds finds it. */
 function nameOfSend({ tenantId, requestId, bpmnProcessId, businessId, processInstanceKey }: Value<'RUN'>): string {
   return `${JSON.stringify([tenantId, requestId, businessId === '' ? processInstanceKey : bpmnProcessId])}\n${businessId || requestId}`;
 }

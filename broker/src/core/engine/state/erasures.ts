@@ -1,10 +1,16 @@
-/** The latest erasures, after which each replica removes the erased bytes from its log and its store. */
+/**
+ * Remembers the latest erasures of personal data, and says when their purge is due: each replica then removes the erased bytes from its log
+ * and its store.
+ */
 import type { AgeIndex } from './heap.ts';
 import { REQUEST_KEPT_MS } from './requests.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
-/** Answers to requests have results and ids, so a purge waits for their end. Replicas that restart get the records meanwhile. In ms. */
+/**
+ * Milliseconds from an erasure to its purge. Remembered answers to requests contain results and ids, so the purge waits until they have
+ * expired. The delay also lets restarting replicas get the records.
+ */
 const PURGE_DELAY_MS = REQUEST_KEPT_MS + 2 * 60_000;
 /** The erasures of such a period share a purge, which rewrites the whole store. In milliseconds. */
 const PERIOD_MS = 3 * 60_000;
@@ -16,7 +22,7 @@ const PERIODS_MAX = 10;
 const LATEST = 'latest';
 
 interface Erasure {
-  /** Of its command. */
+  /** The log position of its command. */
   readonly position: number;
   readonly atMs: number;
 }

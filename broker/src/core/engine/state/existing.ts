@@ -1,4 +1,4 @@
-/** The assertion for what the engine looks up and knows to be there. */
+/** The assertion for values that the engine looks up and that must exist. */
 
 /**
  * Returns a value that must exist. If it does not, the engine has a bug: this throws, so the step is undone and its process instance

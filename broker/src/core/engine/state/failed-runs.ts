@@ -1,4 +1,10 @@
-/** The runs that have ended as failed, and the links of retried runs. The key of a row counts them, so the lowest is the oldest. */
+/**
+ * The table of the runs (enqueued jobs) that have ended as failed, and are kept so that they can be retried. A retry replaces the row with
+ * a link to the new run. Rows have their own ascending keys, so the lowest is the oldest.
+ *
+ * A failed run is superseded once a later run has taken its id, and outdated once such a run has completed or failed. Today's runs have
+ * format 2027 (`edition`); only old ones of format 0 may be dropped to make room.
+ */
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { BusinessId } from './creations.ts';
@@ -11,7 +17,7 @@ import type { UndoLog } from './undo-log.ts';
 type Kept = Value<'FAILED_RUN'>;
 export type JobType = Pick<Kept, 'tenantId' | 'bpmnProcessId'>;
 
-/** The id of a run. In a sequence, the business id names that, and each id within it counts for itself. */
+/** The id of a run. For a run in a named sequence, `businessId` holds the sequence's name, and `idInSequence` the id. */
 type RunId = BusinessId & { readonly idInSequence?: string };
 
 export interface FailedRunRow {
@@ -23,11 +29,11 @@ export interface FailedRunRow {
 interface Totals {
   readonly lastKey: number;
   readonly bytes: number;
-  /** Without those that were retried. */
+  /** The failed runs, without those that were retried. */
   readonly count: number;
-  /** Those that were retried. */
+  /** The runs that were retried. */
   readonly links: number;
-  /** The job types that have runs of format 2027. */
+  /** The number of job types that have runs of format 2027. */
   readonly types: number;
 }
 
@@ -82,7 +88,7 @@ export class FailedRuns {
     return this.table.size === 0 || id.businessId === '' ? undefined : this.#rowOf(this.#byId.first(nameOf(id)));
   }
 
-  /** Of the runs that were not retried. */
+  /** The oldest run that was not retried. */
   firstFailed(): FailedRunRow | undefined {
     return this.#rowOf(this.#inOrder.first(NOT_RETRIED));
   }
@@ -130,13 +136,13 @@ export class FailedRuns {
     if (key !== undefined) this.#set(key, value);
   }
 
-  /** A new run has this id. */
+  /** Notes that a new run has taken this id. */
   supersede(id: RunId): void {
     const value = this.withId(id)?.value;
     if (value?.isSuperseded === false) this.replace(value.processInstanceKey, { ...value, isSuperseded: true });
   }
 
-  /** A run with this id has completed or failed. */
+  /** Notes that the run `processInstanceKey` with this id has completed or failed. */
   outdate(id: RunId, processInstanceKey: number): void {
     const value = this.withId(id)?.value;
     if (value !== undefined && value.processInstanceKey < processInstanceKey)
@@ -146,7 +152,7 @@ export class FailedRuns {
   #oldest(kind: number): FailedRunRow | undefined {
     const { paged, resident } = this.#inOrder;
     const [key = Number.POSITIVE_INFINITY, [pagedKey = key]] = [resident.first(kind), paged.of(kind, 1)];
-    // One large run, or one bulk retry, can displace thousands, so they are read together.
+    // One large run or one bulk retry can displace thousands of rows, so many are loaded from the store at once.
     if (pagedKey < key) this.paged.require(paged.of(kind, ROWS_AHEAD));
     return this.#rowOf(resident.first(kind));
   }
@@ -167,7 +173,7 @@ export class FailedRuns {
     else this.table.put(key, after);
   }
 
-  /** Returns by how much the number of types changes. */
+  /** Adds a row to the bytes of its job type, or subtracts it. Returns by how much the number of types changes. */
   #weigh(row: FailedRunRow | undefined, sign: number): number {
     if (row === undefined || row.value.options.edition === 0) return 0;
     const [name, before] = [nameOf({ ...row.value, businessId: '' }), this.bytesOfType(row.value)];

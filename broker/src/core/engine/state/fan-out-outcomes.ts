@@ -1,10 +1,13 @@
-/** Reads the outcomes of a fan-out from the rows of its children. */
+/**
+ * Reads the outcomes of a fan-out from the rows of its children. A fan-out is one entry in the journal of a job's handler that calls a
+ * child job for each of many inputs.
+ */
 import { joinValues } from '../../protocol/entry-values.ts';
 import { NO_KEY } from '../../protocol/key.ts';
 import { journalEntry } from '../../protocol/values/journal.ts';
 import type { Entry, Journals } from './journals.ts';
 
-/** A retry of a run that has ended is one command, which brings the outcomes. */
+/** Limits for the outcomes that are kept for a retry, because the retry of an ended run must bring them along in one command. */
 const RETRIED = { bytesMax: 1024 * 1024, childrenMax: 10_000 };
 
 /** The outcome of a child that has no row, because its fan-out was stopped before the child had ended. */
@@ -26,7 +29,7 @@ export function* outcomesOf(journals: Journals, { jobKey, fanOutNumber, fanOut }
   }
 }
 
-/** What is kept for a retry: the digest, then failure and value of each child. Undefined: they are too large. */
+/** Serializes the outcomes for a retry: the digest of the inputs, then failure and value of each child. Undefined: they are too large. */
 export function packOutcomes(journals: Journals, fanOut: Entry): string | undefined {
   const { outcomeBytes, children } = journals.of(fanOut.jobKey).fanOuts.sums;
   if (outcomeBytes > RETRIED.bytesMax || children > RETRIED.childrenMax) return undefined;

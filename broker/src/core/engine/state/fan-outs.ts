@@ -1,12 +1,18 @@
-/** The fan-outs of one job. They are derived from their rows, in whatever order those come and go. */
+/**
+ * An in-memory index of one job's fan-outs. A fan-out is one entry in the journal of the job's handler that calls a child job for each of
+ * many inputs. Its inputs and children have rows of their own, from which this index is derived, in whatever order they come and go.
+ *
+ * An idle process instance is written to the store as one page. The inputs and outcomes of large fan-outs are paged out of memory row by
+ * row instead.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 
 type Entry = Value<'JOURNAL_ENTRY'>;
 
-/** Inputs and outcomes in the largest page of an instance, in bytes. It is written anew while children end. */
+/** Most bytes of inputs and outcomes in the page of an instance, because the whole page is written again whenever a child ends. */
 const PAGE_BYTES_MAX = 1024 * 1024;
 
-/** Whether a row has inputs or an outcome of a fan-out. It never changes. */
+/** Whether a row holds inputs or an outcome of a fan-out. Such a row never changes. */
 export function isFanOutPayload({ form, order }: Entry): boolean {
   return form === 'INPUTS' || (form === 'CHILD' && order < 0);
 }
@@ -31,16 +37,16 @@ export type FanOutRows = Readonly<Rows>;
 export class FanOuts {
   readonly #byNumber = new Map<number, Rows>();
   readonly #sums = { rows: 0, children: 0, childrenWithUndo: 0, concurrency: 0, inputBytes: 0, outcomeBytes: 0 };
-  /** Of the rows with data: the heap of those in memory, and the number of the others. */
+  /** Of the rows with inputs or outcomes: the heap bytes of those in memory, and the number of those that are paged out. */
   #residentBytes = 0;
   #pagedOut = 0;
 
-  /** `rows`: those beside the journal. `children`: with those that have not started. `concurrency`: of the open fan-outs. */
+  /** Totals. `rows`: input and child rows. `children`: including those that have not started. `concurrency`: of the open fan-outs. */
   get sums(): Readonly<Record<'rows' | 'children' | 'childrenWithUndo' | 'concurrency' | 'inputBytes' | 'outcomeBytes', number>> {
     return this.#sums;
   }
 
-  /** Whether their data is paged out row by row. Then their instance has no page. No step may depend on this. */
+  /** Whether inputs and outcomes are paged out row by row, so that the instance has no page. No engine result may depend on this. */
   get isPagedByRow(): boolean {
     return this.#pagedOut > 0 || this.#sums.inputBytes + this.#sums.outcomeBytes > PAGE_BYTES_MAX;
   }
@@ -66,7 +72,7 @@ export class FanOuts {
     return all.flatMap((rows) => (rows === undefined ? [] : [...rows.inputs.values(), ...rows.children.values()]));
   }
 
-  /** Whether an entry is a fan-out whose last part has not come. */
+  /** Whether an entry is a fan-out that still waits for some of its inputs, which a worker sends in parts. */
   lacksInputs({ form, fanOutNumber, fanOut }: Entry): boolean {
     const rows = form === 'FAN_OUT' ? this.get(fanOutNumber) : undefined;
     return rows !== undefined && rows.children.size === 0 && rows.inputCount < fanOut.total;

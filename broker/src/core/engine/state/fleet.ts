@@ -1,4 +1,9 @@
-/** What a partition knows of the fleet that its cluster belongs to. */
+/**
+ * What a partition knows of the fleet that its cluster belongs to. The home is the one cluster of a fleet that takes deployments, fires
+ * timer start events and changes the list of clusters.
+ *
+ * A timeline is one unbroken history of a cluster; each restore or promotion of a standby begins a new one.
+ */
 import type { FleetList } from '../../protocol/fleet-list.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -11,11 +16,11 @@ const FLEET = 0;
 
 interface FleetRow {
   readonly value: Value<'FLEET'>;
-  /** Where this partition had been restored last when it got the value; 0 if never. */
+  /** The log position of this partition's last restore at the time when it got the value; 0 without one. */
   readonly restorePosition: number;
 }
 
-/** See the value type FLEET. */
+/** The list of the fleet's clusters with this cluster's identity and timeline, and the copy of the home's timers. */
 export class FleetState {
   readonly #table: Table<number, FleetRow>;
   readonly #schedule: Table<number, Pick<FleetRow, 'value'>>;
@@ -51,7 +56,7 @@ export class FleetState {
     return value.list.clusters.some(({ identity, timeline }) => identity === value.identity && timeline !== value.timeline);
   }
 
-  /** Whether the list names a later timeline of this cluster. */
+  /** Whether the list names a later timeline of this cluster, which means that a promoted standby or a restored copy has replaced it. */
   get isSuperseded(): boolean {
     if (this.#row === undefined || this.#row.restorePosition !== this.#restorePosition) return false;
     const { value } = this.#row;

@@ -1,4 +1,7 @@
-/** The messages and signals that this partition refuses, because a suspended instance has no room for more. */
+/**
+ * The messages and signals that this partition refuses, because a suspended instance that waits for them has a full queue of deferred
+ * events.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy } from './group-index.ts';
 import { DueIndex } from './heap.ts';

@@ -44,10 +44,7 @@ class Keys<K extends number | string> {
  * undone. It watches its table.
  */
 export class GroupIndex<G extends number | string, K extends number | string> {
-  /**
-   * A group of one, as most are, is its key itself: a set for each scope of each instance would
-   * cost more than all else here.
-   */
+  /** A group with one key, as most are, stores just that key. A Set for each scope of each instance would cost more than all the rest. */
   readonly #groups = new PagedMap<G, K | Keys<K>>();
 
   /** The keys of a group in their order, as they are now. */
@@ -187,7 +184,7 @@ export class OrderedGroups<E> {
   }
 }
 
-/** One text for several, so that no two different lists give the same. */
+/** Joins several strings into one map key, so that no two different lists give the same key. */
 export function groupName(...parts: readonly string[]): string {
   return parts.map((part) => `${part.length}:${part}`).join('');
 }

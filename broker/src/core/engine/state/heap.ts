@@ -5,7 +5,10 @@ import type { Table } from './table.ts';
 
 /** Entries that are looked at when one becomes outdated. With three, at most about half of all are outdated. */
 const CHECKED_PER_OUTDATED = 3;
-/** A heap with so few entries keeps its outdated ones until they come up, which they never do on a follower. Each job type has a heap. */
+/**
+ * A heap of at most this size is not cleaned, so its outdated entries stay until they reach the top. Each job type has a heap, mostly
+ * small.
+ */
 export const UNCHECKED_SIZE_MAX = 64;
 
 /**
@@ -154,9 +157,8 @@ export class DueIndex<R extends object> {
   }
 
   /**
-   * Keys due at `nowMs` or before, earliest first, at most `max`. They stay in the heap until their
-   * row changes: the caller turns them into commands and asks again only when those are processed.
-   * They end before the first row that is paged out.
+   * Keys due at `nowMs` or before, earliest first, at most `max`. They stay in the heap until their row changes: the caller turns them into
+   * commands and asks again only when those are processed. The list stops before the first row that is only in the store.
    */
   due(nowMs: number, max: number): number[] {
     const taken: Entry[] = [];
@@ -208,8 +210,8 @@ const REMOVED_PER_ROW_MAX = 3;
 /** Rows that one event removes from a table when no new ones come. */
 const REMOVED_AT_ONCE_MAX = 1_000;
 /**
- * A row is due so long after its time, in milliseconds. Until then a new row may remove it, which needs no record. And
- * one record then removes all rows of this span.
+ * How long after its expiry a row makes a cleanup command due, in milliseconds. Until then a new row may remove it, which needs no record
+ * in the log. The one command then removes all rows that have expired in this span.
  */
 const EXPIRY_DELAY_MS = 10_000;
 

@@ -1,6 +1,7 @@
 /**
- * Pages: all rows of one process instance together. The store keeps instances that wait as pages, and
- * only there is a row of an instance that is paged out.
+ * Pages process instances out of memory and back in. A page is all rows of one process instance, written to the store as one value. The
+ * store keeps waiting instances as pages, and others row by row in their tables. Only an instance with an up-to-date page can leave the
+ * memory.
  */
 
 import { NO_KEY } from '../../protocol/key.ts';
@@ -18,7 +19,7 @@ import type { Variables } from './variables.ts';
 
 /** Rows of the largest page. Larger instances stay in memory, and a change writes only the changed rows. */
 const ROWS_MAX = 100;
-/** Entries of journals in the largest page, beside its other rows. A parked job rarely changes. */
+/** Most journal entries (durable steps) in a page, beside its other rows. It can be high, because a sleeping job rarely changes. */
 const ENTRY_ROWS_MAX = 10_000;
 
 /** One row in a page, with the number of its table. */
@@ -82,11 +83,11 @@ export class InstancePages {
   /** Instances that have changed: those with a page in the store, and the others. */
   readonly #changedPages = new PagedMap<number, true>();
   readonly #changed = new PagedMap<number, true>();
-  /** None of those has a lower key. Without it, each batch would look at all new instances, and take none. */
+  /** No instance in `#changed` has a lower key. Without this bound, each write to the store would scan all new instances, and take none. */
   #changedKeyMin = 0;
   #hasMore = false;
   #lastTouched = -1;
-  /** Rows come from the store or leave the memory: nothing changes. */
+  /** True while rows are paged in or out, which the watchers must not take for changes. */
   #isMoving = false;
 
   constructor(residency: Residency, of: PagedTables) {
@@ -136,7 +137,7 @@ export class InstancePages {
     return this.#stored.size;
   }
 
-  /** See {@link Table.bytes}: of the tables whose rows are paged, without the rows that are paged out by themselves. */
+  /** Estimated heap of the tables whose rows are in pages, without the rows that are paged out one by one. */
   get bytes(): number {
     let sum = 0;
     for (const { bytes } of this.#tables.values()) sum += bytes;
@@ -148,7 +149,7 @@ export class InstancePages {
     return this.#stored.get(instance) !== undefined;
   }
 
-  /** See {@link PageIndex.keys}: of the stored page of an instance in memory. */
+  /** The keys of the element instances, jobs and user tasks in the stored page of an instance that is in memory. */
   keysOf(instance: number): readonly number[] {
     return this.#stored.get(instance)?.keys ?? [];
   }
@@ -177,8 +178,8 @@ export class InstancePages {
   }
 
   /**
-   * Returns the page of an instance, to be stored instead of its rows. Undefined: the instance has ended,
-   * is too large, or has a job with a due date, which must be in memory.
+   * Returns the page of an instance, to be stored instead of its rows. Undefined: the instance has ended, is too large, or has a job with a
+   * lease or a backoff, whose deadline must stay in memory.
    */
   toPage(instance: number): PageChange | undefined {
     const before = this.#stored.get(instance);
@@ -338,7 +339,7 @@ function exceedsPage({ size, fanOuts }: ReturnType<Journals['of']>, otherRows: n
   return otherRows + size + fanOuts.sums.rows > ENTRY_ROWS_MAX || fanOuts.isPagedByRow;
 }
 
-/** Returns what others must know of a page; undefined when it must not be one. */
+/** Returns the index of a page; undefined if the rows must stay in memory, or lack their process instance. */
 export function pageIndexOf(instance: number, rows: readonly PageRow[]): PageIndex | undefined {
   const keys: number[] = [];
   const jobs: (WaitingJob & { readonly queue: string })[] = [];

@@ -1,4 +1,4 @@
-/** How large each process instance is, with the instances that it has called. */
+/** Tracks how large each process instance is, with the instances that it has called, so that the limits of size can be enforced. */
 import type { ElementInstances, RunExpansion } from './element-instances.ts';
 import { entryBytes, type Journals } from './journals.ts';
 import { PagedMap } from './paged-map.ts';

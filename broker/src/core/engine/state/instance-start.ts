@@ -1,4 +1,7 @@
-/** Says from when on the early messages are for an instance. */
+/**
+ * Says when an instance counts as begun, for early messages: a message that is published without a time to live still reaches the instances
+ * that had begun by then, even if they subscribe only later.
+ */
 import type { ElementInstanceRow } from './element-instances.ts';
 import type { State } from './state.ts';
 
@@ -13,7 +16,10 @@ export function startOf({ elements, jobs }: State, { processInstanceKey, jobKey 
   return job.run.firstEnqueuedAt < 0 ? Math.max(0, job.enqueuedAt) : inheritedStart(job.run.firstEnqueuedAt);
 }
 
-/** It is a millisecond earlier, because within one the keys decide, and the heir has a later key. It is never 0, which means none. */
+/**
+ * The start that a called or retried instance inherits. It is a millisecond earlier, because ties are decided by key, and the heir's key is
+ * too late. It is never 0, which means none.
+ */
 export function inheritedStart(startMs: number): number {
   return Math.max(1, startMs - 1);
 }

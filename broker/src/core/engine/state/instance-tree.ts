@@ -3,7 +3,7 @@ import type { ElementInstanceRow } from './element-instances.ts';
 import type { State } from './state.ts';
 import { requireAll } from './table-rows.ts';
 
-/** Yields callers before the instances that they have called. Those of one depth are paged in together. */
+/** Yields all their element instances, callers first. The instances of one call depth are loaded from the store together. */
 export function* elementsOfTree(state: State, rootKey: number): Generator<ElementInstanceRow> {
   for (let keys = [rootKey]; keys.length > 0;) {
     requireAll(state, keys);

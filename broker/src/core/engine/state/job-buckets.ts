@@ -1,13 +1,22 @@
-/** What a partition has of one bucket of a limit, and what follows from it: how many jobs may start, and what it asks for. */
+/**
+ * Computes, for one bucket of a limit on this partition, how many jobs may start, how many permits to ask for, and when to return them.
+ *
+ * A bucket is the set of jobs that a limit counts together: those with the same value of the limit's key expression. A permit is the right
+ * to activate one job under a limit: a slot of its concurrency and a start of its rate. Partition 1, the lender, lends permits to all
+ * partitions. A holding is what this partition has borrowed. The reserve is the slots that it may use without borrowing, unless the lender
+ * has pooled them.
+ */
 import type { Holding } from '../../protocol/values/job-limit.ts';
 import type { Limit } from './job-limits.ts';
 import { roundUp, startsAllowed } from './permit-pools.ts';
 
 /** Most permits of one bucket that a partition asks for at once. */
 const WANTED_MAX = 500;
-/** While another partition waits, slots are used for further jobs for so long, in milliseconds. Each move leaves a slot idle. */
+/**
+ * How long a partition keeps using a slot that the lender has recalled, in milliseconds. Each transfer leaves the slot idle for a while.
+ */
 const SLICE_MS = 250;
-/** Other permits that are free are given back so long after they came, in milliseconds; together, at multiples of the second time. */
+/** Other unused permits go back KEPT_MS after they came, rounded up to a multiple of SWEEP_MS so that many go together. Milliseconds. */
 const KEPT_MS = 2_000;
 const SWEEP_MS = 500;
 
@@ -57,7 +66,7 @@ export function missingPermits(bucket: Bucket): number {
   return Math.max(0, Math.min(waiting - usable, room, startsAllowed(limit, 0, 0), WANTED_MAX));
 }
 
-/** Jobs for which an activation is worth its command: those that can start, and one if it would ask for permits. */
+/** How many jobs make an activation worthwhile: those that can start, plus one if the activation would ask for permits. */
 export function offeredPermits(bucket: Bucket): number {
   return usablePermits(bucket) + Math.min(1, missingPermits(bucket));
 }
@@ -67,6 +76,6 @@ export function returnAtMs(bucket: Bucket): number | undefined {
   const { waiting, holding } = bucket;
   if (holding.slots <= Math.max(0, beyondReserve(bucket)) && holding.starts === 0) return undefined;
   if (holding.isClaimed || (holding.isRecalled && (waiting === 0 || usablePermits(bucket) === 0))) return 0;
-  // A permit that was not used yet stays, however slow the disk is. Otherwise it could go round for ever.
+  // A recalled permit that was not used yet stays longer. With a slow disk, it could otherwise pass between partitions for ever, unused.
   return holding.isRecalled && holding.isUsed ? holding.grantedAtMs + SLICE_MS : roundUp(holding.grantedAtMs + KEPT_MS, SWEEP_MS);
 }

@@ -1,6 +1,10 @@
 /**
- * The jobs with a limit or a queue. Lanes count the jobs that wait, and holdings the permits of this partition. Both are
- * always in memory, so the order of service never depends on which jobs are paged out.
+ * Counts the jobs that have a concurrency or rate limit, or are in a named queue. A bucket is the set of jobs that a limit counts together:
+ * those with the same value of the limit's key expression. A lane is the waiting jobs of one tenant, bucket and priority, and lanes are
+ * served in turn (`Turns`). A permit is the right to activate one job under a limit: a slot of its concurrency and a start of its rate.
+ * Partition 1, the lender, lends permits to all partitions. A holding is the permits that this partition has for a bucket.
+ *
+ * Lanes and holdings are always in memory, so the order of service never depends on which jobs are only in the store.
  */
 import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Holding } from '../../protocol/values/job-limit.ts';
@@ -15,7 +19,7 @@ import type { UndoLog } from './undo-log.ts';
 /** Name of the counter that the turns of lanes come from. */
 const LAST_TURN = 'lastTurn';
 
-/** The key revision of the runs of a queue without a limit. No limit has it. */
+/** A bucket's name begins with the revision of its limit's key expression. This value stands for a queue without a limit. */
 export const UNLIMITED = 0;
 
 /** What lanes read of a job. */
@@ -44,7 +48,7 @@ export interface ContestedBucket {
   typesAhead(): readonly string[];
 }
 
-/** Names a lane. No tenant is empty, so no queue of a job type has such a name. */
+/** Names a lane. The name begins with a line feed, which tells it from a job type's plain queue, whose name begins with a tenant id. */
 export function laneName(
   { tenantId, type, priority }: Pick<LaneRow, 'tenantId' | 'type' | 'priority'>,
   bucket: string,
@@ -69,7 +73,7 @@ export class JobLanes {
   readonly holdings: Table<string, Holding>;
   /** When free permits go back to the lender, by bucket. */
   readonly returns = new DueDates();
-  /** Queues that offer more than before. Whoever tells the workers empties it. */
+  /** The turns that offer more jobs than before. The code that notifies workers empties this set. */
   readonly opened = new Set<Turns>();
   readonly #lanes: Table<string, LaneRow>;
   readonly #limits: JobLimits;
@@ -123,7 +127,9 @@ export class JobLanes {
     return this.#buckets.values();
   }
 
-  /** The queues with waiting jobs: that of the present limit, and those of earlier ones. The oldest comes first. */
+  /**
+   * The turns with waiting jobs of a type: for each queue, under the present limit and under earlier ones. The oldest limit comes first.
+   */
   turnsOf(tenantId: string, type: string): readonly Turns[] {
     return this.#turns.get(type)?.get(tenantId) ?? [];
   }
@@ -137,7 +143,7 @@ export class JobLanes {
     return counts;
   }
 
-  /** Those of a job type, or of a queue with its prefix, in all tenants and in any order. */
+  /** The turns of a job type, or of a queue if the name has QUEUE_PREFIX, in all tenants and in any order. */
   turnsNamed(name: string): readonly Turns[] {
     const types = name.startsWith(QUEUE_PREFIX) ? [...this.#turns.keys()] : [name];
     const all = types.flatMap((type) => [...(this.#turns.get(type)?.values() ?? [])].flat());

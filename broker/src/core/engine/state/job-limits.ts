@@ -1,4 +1,7 @@
-/** The limits of job types. Every partition has all of them. */
+/**
+ * The concurrency and rate limits of job types. Every partition has all of them. A bucket is the set of jobs that a limit counts together:
+ * those with the same value of the limit's key expression.
+ */
 import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { Table } from './table.ts';
@@ -6,7 +9,7 @@ import type { UndoLog } from './undo-log.ts';
 
 export type Limit = Value<'JOB_LIMIT'>;
 
-/** Names what a limit counts for: one value of its expression. */
+/** The name of a bucket: the revision in which the limit's expression was set, and one value of that expression. */
 export function bucketName({ keyRevision }: Limit, key: string): string {
   return `${keyRevision} ${key}`;
 }

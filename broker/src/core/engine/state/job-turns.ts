@@ -1,4 +1,10 @@
-/** The order in which the keys of one tenant and job type are served: the highest priority first, then in turn. */
+/**
+ * The order in which the jobs of one tenant and type are served under a limit: the highest priority first, then the buckets in turn (round
+ * robin).
+ *
+ * A bucket is the set of jobs that a limit counts together: those with the same value of the limit's key expression. A permit is the
+ * limit's permission to start one job. A `Place` is a group's position in the order of service.
+ */
 import { Heap } from './heap.ts';
 import { type Bucket, offeredPermits } from './job-buckets.ts';
 
@@ -6,7 +12,7 @@ import { type Bucket, offeredPermits } from './job-buckets.ts';
 export interface LaneRow {
   readonly tenantId: string;
   readonly type: string;
-  /** Only of runs in a queue. */
+  /** Only for enqueued jobs in a named queue. */
   readonly queue?: string;
   readonly bucket: string;
   readonly priority: number;
@@ -46,7 +52,7 @@ const isBefore = (a: Place, b: Place): boolean => a.priority > b.priority || (a.
 export const byTurn = (a: Place, b: Place): number => b.priority - a.priority || a.turn - b.turn;
 const isCurrent = (place: Place): boolean => place.group.place === place;
 
-/** A derived index. It has only groups that can start a job or ask for permits, so those that wait cost nothing. */
+/** The order of service, as an in-memory heap. It has only groups that can start a job or ask for permits, so blocked ones cost nothing. */
 export class Turns {
   readonly heap = new Heap<Place>(isBefore, isCurrent);
   readonly tenantId: string;
@@ -107,14 +113,14 @@ export class Round {
   readonly #seen: Place[] = [];
   readonly #planned = new Heap<PlannedPlace>(isBefore);
   #current: PlannedPlace | undefined;
-  /** Behind all turns of the state. */
+  /** Planned turns are numbered from here, so that they come after all turns of the state. */
   #lastTurn = Number.MAX_SAFE_INTEGER - 2 ** 32;
 
   constructor(turns: Turns) {
     this.#turns = turns;
   }
 
-  /** Returns the bucket whose turn it is. Without {@link take}, it leaves this round. */
+  /** Returns the bucket whose turn it is. Unless {@link take} follows, that bucket is not considered again in this round. */
   next(): Bucket | undefined {
     const first = this.#turns.first();
     const planned = this.#planned.peek();

@@ -1,4 +1,10 @@
-/** What waits for work or for a person: jobs, user tasks and incidents. */
+/**
+ * The tables of jobs, user tasks and incidents, and the queues in which jobs wait for workers. A run is the process instance of an enqueued
+ * job. Jobs under a limit or in a named queue wait in lanes, one for each tenant, bucket and priority. A bucket is the set of jobs that a
+ * limit counts together: those with the same value of the limit's key expression.
+ *
+ * A row that is paged out is only in the store on disk; an engine step that needs it is undone, and repeated after the row is loaded.
+ */
 
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
@@ -18,8 +24,9 @@ import { type TenantName, tenantNames } from './tenant-names.ts';
 import type { UndoLog } from './undo-log.ts';
 
 /**
- * Where a job stands; completed and cancelled ones are gone. SUSPENDED and REPORTED: it, or its outcome, waits for a resume.
- * PARKED: it waits for an open entry of its journal.
+ * Where a job stands; completed and cancelled ones are gone. FAILED also covers a delay or backoff, until `recurringTime`. SUSPENDED and
+ * REPORTED: the job, or its reported outcome, waits for the resume of a suspended instance. PARKED: its handler sleeps or waits without a
+ * worker, or its run waits for an earlier one.
  */
 export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN' | 'SUSPENDED' | 'REPORTED' | 'PARKED';
 
@@ -27,21 +34,21 @@ export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN' |
 export interface JobRow {
   readonly state: JobState;
   readonly value: Value<'JOB'>;
-  /** What it counts for under its limit; a run in a queue always has one. Then it waits in a lane, not in the queue of the type. */
+  /** Its bucket, if it has a limit or a named queue. It then waits in a lane, not in the queue of its type. */
   readonly bucket?: string;
   /** It backs off, and a {@link DelayRow} has its date. */
   readonly hasDelayRow?: true;
-  /** Of a plain run: see `plain-runs.ts`. */
+  /** Set for a plain run: this row then holds the input, and also stands for the instance's element and variable rows. */
   readonly input?: string;
-  /** Since it has last used an attempt or was parked. It does not move with the job, because a place is a key of this partition. */
+  /** How often workers have returned it since it last used an attempt or was parked. This is lost in a move to another partition. */
   readonly givenBack?: GivenBack;
-  /** How many lines its present lease has logged or dropped. It does not move, so a report that is repeated after a move comes twice. */
+  /** How many log lines its present lease has reported. This is lost in a move, so a report that is repeated after one counts twice. */
   readonly loggedLines?: number;
 }
 
 interface GivenBack {
   readonly count: number;
-  /** See {@link WaitingJob.place}. */
+  /** The number by which it is ordered in its queue, in place of its key. */
   readonly place: number;
 }
 
@@ -83,7 +90,7 @@ export class Jobs {
   readonly lanes: JobLanes;
   /** Leases of activated jobs. */
   readonly leases: DueIndex<JobRow>;
-  /** See {@link backsOffInMemory}. */
+  /** The jobs whose backoff has no {@link DelayRow}, as at older feature levels. */
   readonly backoffs: DueIndex<JobRow>;
   /** Delayed jobs, and the others that back off. */
   readonly delays: DueIndex<DelayRow>;
@@ -340,7 +347,7 @@ export class JobQueue {
     queue.heap.push(entry);
   }
 
-  /** A follower never reads its queues, so all cleaning happens here. */
+  /** A follower never reads its queues, so outdated heap entries must be dropped here. */
   #remove(name: string, key: number): void {
     const queue = this.#queues.get(name);
     if (queue === undefined || this.#entries.delete(key) === undefined) return;
@@ -359,7 +366,7 @@ export type UserTaskState = 'CREATING' | 'CREATED' | 'ASSIGNING' | 'UPDATING' | 
 /** One open user task. */
 export interface UserTaskRow {
   readonly state: UserTaskState;
-  /** As settled. */
+  /** The task as of its last finished transition. */
   readonly value: Value<'USER_TASK'>;
   /** As it will be when the listeners of the running transition are done; undefined in CREATED. */
   readonly draft: Value<'USER_TASK'> | undefined;

@@ -1,4 +1,12 @@
-/** The journals of jobs. Each entry is a row of its own, so a step costs the same at any length of its journal. */
+/**
+ * The journals of jobs, as rows and as in-memory indexes. A journal records the steps, sleeps, waits and calls of a job's handler as
+ * entries, so that a replay gets their results again. Each entry is a row of its own, so a step costs the same at any length of its
+ * journal.
+ *
+ * An entry is open (`order` 0) until it has its result, and then settled (`order` from 1). Rows with a negative `order` are no entries:
+ * they are bookkeeping rows (marks), unread messages, or the inputs and outcomes of a fan-out, an entry that calls many child jobs. In an
+ * undo, the handler compensates the finished steps of a failed or canceled job.
+ */
 
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -34,7 +42,7 @@ function idOf({ kind, name, occurrence }: Identity): string {
   return `${kind} ${occurrence} ${name}`;
 }
 
-/** A mark may have the identity of an entry. */
+/** A mark can name the same step as an entry, so its id includes its form. */
 function rowIdOf(row: Entry): string {
   return row.order < 0 ? `${row.form} ${idOf(row)}` : idOf(row);
 }
@@ -56,15 +64,15 @@ export class Journal {
   #edition = 0;
   #keptChildBytes = 0;
   #marks: Map<number, Entry> | undefined;
-  /** By the name of a race, the number of settled entries that decide it. */
+  /** For each race between entries, by name: the number of settled entries that decide it. */
   #decided: Map<string, number> | undefined;
 
-  /** The edition whose rules it keeps; 0: none. */
+  /** Its format: 2027 for all new journals, and 0 for old or empty ones. */
   get edition(): number {
     return this.#edition;
   }
 
-  /** Whether its rules are decided. Marks of steps decide nothing. */
+  /** Whether its format is fixed, which it is from the first entry on. The marks of started or failed steps do not count. */
   get hasBegun(): boolean {
     return this.#edition + this.#open.size + this.#settled.size > 0;
   }
@@ -104,7 +112,7 @@ export class Journal {
     return this.#bytes;
   }
 
-  /** The part of {@link bytes} that is kept of children for a retry. It has a limit of its own. */
+  /** The part of {@link bytes} that holds the saved progress of child jobs, for a retry. It has a limit of its own. */
   get keptChildBytes(): number {
     return this.#keptChildBytes;
   }
@@ -234,8 +242,8 @@ export class Journal {
 const EMPTY = new Journal();
 
 /**
- * Entries are paged out with their instance. So read the job or its element first, which loads them. The inputs and outcomes of large
- * fan-outs are paged out one by one instead, and their journal goes on counting them.
+ * Entries leave the memory (are paged out) with their instance. So read the job or its element first, which loads them. The inputs and
+ * outcomes of large fan-outs are paged out one by one instead, and their journal goes on counting them.
  */
 export class Journals {
   readonly entries: Table<number, EntryRow>;
@@ -250,7 +258,7 @@ export class Journals {
   constructor(undoLog: UndoLog, residency: Residency, hasPage: (instanceKey: number) => boolean) {
     this.entries = new Table('journal-entries', undoLog);
     this.paged = new PagedRows(this.entries, residency, {
-      // Not by the size of the row's own fan-outs: a start would keep the first MiB of each.
+      // This looks at all fan-outs, not at the size of the row's own. While a broker loads its rows, that would keep the first MiB of each.
       stays: ({ value }) => this.#pageableBytes === 0 || !isFanOutPayload(value) || hasPage(value.processInstanceKey),
       pageableBytes: () => this.#pageableBytes,
     });
@@ -287,7 +295,7 @@ export class Journals {
     const journal = this.of(jobKey);
     if (journal.size === 0) return;
     const keys = this.loaded(journal.rowKeys());
-    // Taking it apart entry by entry would cost as much as building it. An undo builds it anew.
+    // The index is dropped as a whole, because removing each entry would cost as much as adding it. A rollback of the step rebuilds it.
     this.#byJob.delete(jobKey);
     this.#pageableBytes -= journal.fanOuts.pageableBytes;
     for (const key of keys) this.entries.delete(key);
@@ -299,7 +307,7 @@ export class Journals {
     return keys;
   }
 
-  /** It belongs to the instance, so it outlasts the job at a restart. */
+  /** The unread messages of an instance. They belong to the instance, so they outlast the job when its handler restarts the run. */
   mailboxOf(instanceKey: number): Omit<Mailbox, 'add' | 'remove'> {
     return this.#mailboxes.size === 0 ? NO_MESSAGES : (this.#mailboxes.get(instanceKey) ?? NO_MESSAGES);
   }

@@ -1,4 +1,7 @@
-/** The first answers to lasting request ids. Of one that is paged out, memory keeps three numbers. */
+/**
+ * The first answers to enqueue requests with a lasting request id, one that is deduplicated for at least a day. Of a row that is paged out
+ * to the store, memory keeps only three numbers: its key, its deadline and the hash of its digest.
+ */
 import { TenantUse } from '../../protocol/shared-limit.ts';
 import { type FirstAnswer, LASTING_REQUEST_KEPT_MS } from '../../protocol/values/lasting-request.ts';
 import { DueIndex } from './heap.ts';
@@ -7,7 +10,7 @@ import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
-/** The answers of such a period are forgotten together, so that not each needs a record for it. Milliseconds. */
+/** Deadlines are rounded up to this, so that one record in the log forgets many answers. Milliseconds. */
 const PERIOD_MS = 60_000;
 
 export class LastingRequests {

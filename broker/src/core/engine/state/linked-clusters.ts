@@ -1,4 +1,10 @@
-/** The other clusters of a fleet as a partition works with them, and the signals and messages on their way there. */
+/**
+ * What a partition stores about the other clusters of its fleet, and the deliveries (signals, messages, starts of instances) on their way
+ * there.
+ *
+ * Elements copy their message subscriptions to those clusters. A cluster is COPYING while it lacks some, and LEAVING while its rows are
+ * deleted; both happen in slices, one per command. A pairing is an unbroken period in which two clusters are both members of the fleet.
+ */
 import { clustersAway } from '../../protocol/key.ts';
 import type { AnyCommand } from '../../protocol/record.ts';
 import { TenantUse } from '../../protocol/shared-limit.ts';
@@ -67,11 +73,11 @@ export class LinkedClusters {
 
 export interface FleetDeliveryRow {
   readonly value: Value<'FLEET_DELIVERY'>;
-  /** Undefined while earlier ones fill the window. */
+  /** Undefined while it waits because too many earlier deliveries are unacknowledged. */
   readonly sent: SendAttempts | undefined;
 }
 
-/** Whether a delivery waits for a lost cluster, or for the return of the own one. No signal goes to the own cluster. */
+/** Whether a delivery is kept until a lost cluster, the receiver or this one, is back in the fleet. It has no pairing meanwhile. */
 export function isKept({ kind, pairing, partitionId }: Value<'FLEET_DELIVERY'>): boolean {
   return pairing === 0 && (kind === 'SIGNAL' || (kind === 'START' && clustersAway(partitionId) !== 0));
 }
@@ -80,12 +86,14 @@ function isKeptSignal(value: Value<'FLEET_DELIVERY'>): boolean {
   return value.kind === 'SIGNAL' && isKept(value);
 }
 
-/** See the value type FLEET_DELIVERY. */
+/** The deliveries that this partition has sent and that are not acknowledged, and the keys of those that it has received. */
 export class FleetDeliveries {
   readonly table: Table<number, FleetDeliveryRow>;
   readonly unacknowledged: ResendIndex<FleetDeliveryRow>;
   readonly received: HandledRequests;
-  /** The deliveries without the signals that are kept, which must delay nothing. A kept start must not leave with its cluster. */
+  /**
+   * Counts the deliveries that must end before this cluster may leave. Kept signals do not count; kept starts do, or they would be lost.
+   */
   readonly pending = new TenantUse();
   readonly #byPartition;
   readonly #unsent;

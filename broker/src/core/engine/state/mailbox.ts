@@ -1,4 +1,7 @@
-/** The unread messages of one run. It is derived from their rows, and their keys give the order. */
+/**
+ * An in-memory index of the unread messages that were sent to one run (an enqueued job). It is derived from their rows, whose keys give the
+ * order.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 
 type Message = Value<'JOURNAL_ENTRY'>;
@@ -28,7 +31,9 @@ export class Mailbox {
     return Number.isFinite(key) ? key : undefined;
   }
 
-  /** The oldest message from a key on that would have started a run. */
+  /**
+   * The oldest message from a key on that was sent with an input (`keptValue`), with which it would have started a run if none were open.
+   */
   firstWithInput(fromKey: number): number | undefined {
     return this.#withInput[placeOf(this.#withInput, fromKey)];
   }

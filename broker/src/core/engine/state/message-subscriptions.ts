@@ -1,6 +1,10 @@
 /**
- * Who waits for a message: element instances, on both partitions that take part, and process
- * definitions.
+ * The tables of message subscriptions. An element's subscription has two rows: one on the partition that its correlation key is hashed to,
+ * and one on its instance's partition. The partition of a message offers it to a subscription, and the partition of the waiting element
+ * takes or rejects it. Message start events have subscriptions of their own.
+ *
+ * In a fleet, the instance's side also has copies of the original row for other clusters ("abroad"), whose `pairing` is above 0. A row that
+ * is paged out is only in the store on disk; an engine step that needs it is undone, and repeated after the row is loaded.
  */
 import { clusterOfKey, counterOfKey, NO_KEY, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -199,7 +203,7 @@ function nameOf(of: Name): string {
   return of.subscriptionKey < 0n ? elementName(of) : String(of.subscriptionKey);
 }
 
-/** How subscriptions of earlier versions are told apart, which do not know their other half. */
+/** The name of a subscription of an earlier release, which lacks the key of its row on the other partition. */
 function elementName({ elementInstanceKey, messageName }: Name): string {
   return `${elementInstanceKey}:${messageName}`;
 }
@@ -364,7 +368,7 @@ export class MessageStartSubscriptions {
 /** One subscription that is over, though its partition may not know that it was ever opened. */
 export interface SettledSubscriptionRow {
   readonly subscriptionKey: bigint;
-  /** See the value type MESSAGE_SUBSCRIPTION. */
+  /** The partition that the element first addressed, if it has forwarded the request here; otherwise 0. */
   readonly askedPartitionId: number;
 }
 
@@ -379,11 +383,10 @@ type Subscription = Pick<Value<'MESSAGE_SUBSCRIPTION'>, 'subscriptionKey' | 'fir
 const PARTITION_NUMBERS = 8192;
 
 /**
- * Message subscriptions of other partitions that are over here. A request to open one may arrive
- * again, or after the request to close it: it would take a message that nobody waits for. How long
- * that may take has no bound, so nothing is forgotten by time: each request says from which key on
- * its partition has subscriptions that wait to be acknowledged, and all before that are settled. This
- * is said of the subscriptions that asked the same partition first.
+ * Remembers the subscriptions of other partitions that are closed here. A request to open one may arrive again, or after the request to
+ * close it; the subscription would then take a message that nobody waits for. Such a delay has no bound, so nothing is forgotten by time.
+ * Instead each request names its sender's lowest unacknowledged subscription key, and all below count as settled. That watermark is kept
+ * for each sender and for the partition that it first addressed, which differs from this one after a change of the routing.
  */
 export class SettledSubscriptions {
   /** By wire key. */

@@ -1,6 +1,8 @@
 /**
- * Messages, subscriptions and locks on their way from one partition to another, after a change of the
- * routing; and the locks that an instance releases on another partition.
+ * The state of the transfer that follows a change of the number of partitions: messages, subscriptions and start locks go to the partitions
+ * that their correlation keys are now hashed to, in numbered slices. A start lock keeps messages from starting a second instance of a
+ * process while one runs with the same correlation key. Also holds the pending releases of locks that have ended up on another partition
+ * than their instance.
  */
 import type { Value } from '../../protocol/value-types.ts';
 import { afterBackoff, type Backoff, dueCommand, PARTITION_BACKOFF, ResendIndex, type SendAttempts, type Timing } from './resending.ts';

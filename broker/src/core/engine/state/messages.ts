@@ -31,7 +31,7 @@ export function timeLeft(message: Value<'MESSAGE'> | undefined, nowMs: number): 
   return message === undefined || message.timeToLive <= 0 ? 0 : Math.max(0, message.deadline - nowMs);
 }
 
-/** Messages looked at for a process before the place is remembered: few groups are longer. */
+/** If a search skips more messages that a process has had, it remembers where to begin next time. Few groups are longer. */
 const SCANNED_MAX = 16;
 
 /**
@@ -39,7 +39,7 @@ const SCANNED_MAX = 16;
  * id.
  */
 export class Messages {
-  /** The number of ids that runs hold, as messages or not. `run-ids.ts` counts them; released programs read it here. */
+  /** The number of reserved job ids. `run-ids.ts` counts them; the member is here because released programs read it here. */
   readonly reservedIds = new TenantUse();
   readonly table: Table<number, MessageRow>;
   readonly paged: PagedRows<number, MessageRow>;
@@ -47,7 +47,7 @@ export class Messages {
   readonly #byName = new OrderedGroups<number>((a, b) => a - b);
   readonly #byId = new GroupIndex<string, number>();
   readonly #pagedByName: PagedGroups<number>;
-  /** Without held ids, which are alone with their name and correlation key. */
+  /** Without the id reservations that old releases stored as messages. Each of those is alone in its group, and is found by that. */
   readonly #pagedById: PagedGroups<number>;
   /**
    * By group and process id: every message with a lower key was given to the process. Only of
@@ -107,7 +107,7 @@ export class Messages {
       if (row.value.timeToLive > 0 || isWanted?.(key, row) === true) return key;
     }
     if (firstPaged === undefined) return undefined;
-    // Otherwise the first search after a start would fill the memory with the messages that the process has had.
+    // The skipped messages leave the memory again. Otherwise the first search after a restart would load all that the process has had.
     for (const key of keys.slice(from, passed)) this.paged.pageOut(key);
     this.paged.require(this.#pagedByName.of(group, ROWS_AHEAD, firstPaged));
     return undefined;
@@ -141,7 +141,7 @@ export class Messages {
     }
   }
 
-  /** See {@link LEAVING}. */
+  /** Marks a message that is on its way to another cluster. No process gets it here any more, but its id stays taken. */
   markLeaving(key: number): void {
     const row = this.table.get(key);
     if (row !== undefined) this.table.put(key, { ...row, value: { ...row.value, onlyProcessId: LEAVING } });
@@ -166,7 +166,7 @@ export class Messages {
     else known.set(bpmnProcessId, below);
   }
 
-  /** A message that was taken back, or whose giving was undone. */
+  /** Lowers the remembered search start when a process can get a message again: it has rejected it, or the step was undone. */
   #uncorrelated(key: number, { value, processIds }: MessageRow): void {
     const remembered = this.#correlatedBelow.get(groupOf(value));
     for (const [id, below] of remembered ?? []) if (key < below && !processIds.includes(id)) remembered?.set(id, key);

@@ -1,11 +1,11 @@
-/** Says of each table of the state whether its rows move with their process instance. */
+/** Says for each table of the state whether its rows go along when a running process instance moves to another partition. */
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import type { TableName } from '../state/tables.ts';
 
 /**
- * The list in which the rows of a table travel. A new table does not compile without a line here. It stays if its rows belong
- * to the partition, to a definition or to a correlation key, or if they outlive their instance, as requests and deliveries do.
- * Rows are put in this order, and removed in the opposite one.
+ * The list in which the rows of a table travel, or 'stays'. A new table does not compile without a line here. A table stays if its rows
+ * belong to the partition, to a definition or to a correlation key, or if they outlive their instance, as requests and deliveries do. Rows
+ * are put in this order, and removed in the opposite one.
  */
 export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stays'>> = {
   'element-instances': 'elements',

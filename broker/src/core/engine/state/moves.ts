@@ -1,4 +1,10 @@
-/** Process instances that leave this partition, the verdicts on those that come, and the keys that these had before. */
+/**
+ * The state of moves. A move takes a running root instance, with all that it has called, from a source partition to a target partition,
+ * where it gets new keys.
+ *
+ * The source has a departure row for each move. The target stores its verdict, whether it has taken the instance, and the instance's former
+ * keys. A wire key is a key as clients see it, including its partition.
+ */
 import { counterOfKey, NO_KEY, PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { AnyCommand } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -48,11 +54,11 @@ export class Moves {
   readonly due: ResendIndex<DepartureRow>;
   /** By root instance. A row stays while the instance lives here, or while its keys are forwarded. */
   readonly formerKeys: Table<number, FormerKeysRow>;
-  /** By the wire key of the move. See `fleet/move/released.ts`. */
+  /** Moves that were ended without a verdict because their target was lost, so that it may have a copy. By the wire key of the move. */
   readonly released: Table<string, { readonly sinceMs: number }>;
   /** ARRIVED without its rows, or DECLINED, by the wire key of the move. */
   readonly #verdicts: Table<string, { readonly value: Move }>;
-  /** By the number of the source. One counter stands for all verdicts before it. */
+  /** By source partition: the key below which that source has settled all its moves, so that their verdicts are forgotten. */
   readonly #firstUnsettled: Table<number, { readonly counter: number }>;
   readonly #partition: PartitionState;
   readonly #byPhase;
@@ -165,7 +171,7 @@ export class Moves {
     return pairs.filter(({ key }) => key === jobKey).map(({ otherKey }) => otherKey);
   }
 
-  /** Those that their sources may still need. */
+  /** The verdicts that their sources may still ask for. */
   verdicts(): readonly Move[] {
     return [...this.#verdicts.entries()].map(([, { value }]) => value);
   }

@@ -1,6 +1,9 @@
 /**
- * Tells readers which output is void. A part is what one try of a step has emitted, or the code between two entries of the journal.
- * It is discarded when that code runs again, and stays once a replay skips it. For appliers.
+ * Tracks which emitted output of a handler becomes void when its code runs again. A part is what one try of a durable step has emitted, or
+ * the code between two entries of the job's journal of steps.
+ *
+ * A part is open until a journal entry closes it, after which a replay skips that code. If the code runs again instead, the part is
+ * discarded: a special item in the output tells readers to drop it. Only appliers call these functions.
  */
 import { hashOf } from '../../protocol/routing-key-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -9,13 +12,15 @@ import { discardOf, entryHash, OPEN, type OutputHead, type OutputItem, type Outp
 import type { Entry } from '../state/journals.ts';
 import type { State } from '../state/state.ts';
 
-/** The latest parts that an instance can still discard. Closed ones only matter to a retry from an earlier step. */
+/**
+ * How many of the latest parts an instance remembers, and so can still discard. Closed ones matter only to a retry from an earlier step.
+ */
 const PARTS_MAX = { open: 1_000, closed: 100 };
 const OUTSIDE_STEPS = hashOf('');
 
 type Job = Pick<Value<'JOB'>, 'processInstanceKey'>;
 
-/** Gives the items of one lease their parts, each behind the discard of the part that it replaces. */
+/** Assigns emitted items to parts. A part that replaces one of an earlier execution is preceded by that one's discard. */
 export function withParts(
   { jobs }: State,
   head: OutputHead,
@@ -48,12 +53,12 @@ export function copiedParts(jobKey: number, items: readonly OutputItem[]): reado
     .map(({ step, execution, part, closedBy }) => ({ jobKey, step: hashOf(step), execution, number: part, closedBy }));
 }
 
-/** The handler begins again behind the last entry of its journal. */
+/** Discards a job's open parts, because its handler will begin again behind the last entry of its journal. */
 export function discardOpenParts(state: State, jobKey: number, job: Job): void {
   changeParts(state, jobKey, job, (part) => (part.closedBy === OPEN ? 'discarded' : part));
 }
 
-/** The next attempt goes on from a checkpoint. */
+/** Makes a job's open parts final, because the next attempt goes on from a checkpoint and does not emit them again. */
 export function keepOpenParts(state: State, jobKey: number, job: Job): void {
   changeParts(state, jobKey, job, (part) => (part.closedBy === OPEN ? 'final' : part));
 }
@@ -66,12 +71,12 @@ export function entrySettled(state: State, entry: Entry): void {
   });
 }
 
-/** A retry has taken the entry out of the journal. */
+/** Discards the open parts and those that an entry had closed, because a retry has removed that entry from the journal. */
 export function entryWithdrawn(state: State, entry: Entry): void {
   changeParts(state, entry.jobKey, entry, (part) => (part.closedBy === OPEN || part.closedBy === entryHash(entry) ? 'discarded' : part));
 }
 
-/** The run goes on with a new job, whose journal says nothing about its earlier output. */
+/** Forgets all parts when a run restarts with a new job, whose journal says nothing about the earlier output. */
 export function forgetParts({ outputs }: State, key: number): void {
   const head = outputs.get(key)?.head;
   if (head !== undefined && head.parts.length > 0) outputs.append(key, { ...head, parts: [] }, []);

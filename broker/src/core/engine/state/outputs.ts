@@ -1,4 +1,7 @@
-/** What handlers have emitted. Each instance has a head, which lists the chunks with its items. Both are paged out. */
+/**
+ * Stores the output that handlers emit for readers, as a numbered stream of items for each process instance. An instance has a head row,
+ * which lists the chunk rows with its items. Both kinds of rows can be paged out of memory to the store.
+ */
 import { ENVELOPE_MEMBER } from '../../feel/envelope.ts';
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import { type LastProgress, type OutputHead, type OutputItem, outputHead } from '../../protocol/values/run-output.ts';
@@ -8,9 +11,9 @@ import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
-/** The output that one instance keeps. Past it, the oldest goes. It must fit into a move. */
+/** Most output of one instance; beyond it the oldest chunks are dropped. It must fit into a move to another partition. */
 export const OUTPUT_BYTES_MAX = 2 * 1024 * 1024;
-/** That of all ended instances of a partition. Past it, the one that would expire next goes. */
+/** Most output of all ended instances of a partition. Beyond it, the output that would expire next is dropped early. */
 export const ENDED_OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 /** A chunk takes items until it has so many bytes. */
 const CHUNK_BYTES = 16 * 1024;
@@ -24,7 +27,9 @@ interface Chunk {
   readonly key: number;
   readonly count: number;
   readonly bytes: number;
-  /** It may refer to objects of the codec, so it must be read before it is deleted. */
+  /**
+   * It may refer to external objects of a payload codec. It must then be loaded before it is deleted, so that their release is recorded.
+   */
   readonly hasEnvelopes: boolean;
 }
 
@@ -110,7 +115,7 @@ export class Outputs {
     return { first, items: wanted.flatMap(({ key, skipped }) => this.chunks.table.get(key)?.items.slice(skipped) ?? []) };
   }
 
-  /** The form in which it moves. */
+  /** All output of an instance, for a move to another partition. */
   whole(key: number): { readonly key: number; readonly head: OutputHead; readonly items: readonly OutputItem[] } | undefined {
     const row = this.get(key);
     return row && { key, head: row.head, items: this.read(row, 0, Number.POSITIVE_INFINITY).items };
@@ -150,7 +155,7 @@ export class Outputs {
     if (row !== undefined) this.heads.table.put(key, { ...row, head: { ...row.head, hasFailed: true } });
   }
 
-  /** Progress alone does not outlast its run, because the history has it. */
+  /** Starts the expiry of an ended instance's output. A head with only progress is deleted at once, because the history has that. */
   ended(key: number, isTerminated: boolean, atMs: number): void {
     const row = this.get(key);
     if (row === undefined) return;

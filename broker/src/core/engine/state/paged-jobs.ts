@@ -1,11 +1,14 @@
-/** The jobs of process instances that are paged out, by queue. */
+/**
+ * Lets job queues include the waiting jobs of process instances that are paged out, that is, only in the store on disk. For each queue,
+ * memory keeps their number and the first of them.
+ */
 import type { Residency } from './residency.ts';
 
 /** A job that waits for a worker. */
 export interface WaitingJob {
   readonly key: number;
   readonly priority: number;
-  /** Stands for its key in the order of the queue, if it was given back. No other job has it as its key or place. */
+  /** Replaces its key in the order of the queue, after workers have given it back. No other job has this number as its key or place. */
   readonly place?: number;
 }
 
@@ -70,7 +73,7 @@ export class PagedJobs {
 
   pagedOut(name: string, job: WaitingJob): void {
     const queue = this.#queues.get(name);
-    // Many lanes have one job, and an array that grows allocates room for 17.
+    // A literal, because many queues have one job, and an array that grows allocates room for 17.
     if (queue === undefined) return void this.#queues.set(name, { count: 1, first: [job], until: job });
     const isKnown = queue.first.length === queue.count || (queue.until !== undefined && compareJobs(job, queue.until) <= 0);
     queue.count++;

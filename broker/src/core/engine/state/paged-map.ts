@@ -1,7 +1,7 @@
 /**
- * The map under all tables and indexes. What runs now has the newest counters, and mostly ends soon. So these lie in a window
- * with one slot for each counter: it needs no search, and neighbours share a line of the processor's cache. Older counters
- * and texts lie in many small hash maps.
+ * The in-memory map under all tables and indexes. Numeric keys are counters: running work has the newest ones, and mostly ends soon. So
+ * those lie in a window with one slot for each counter, which needs no search, and in which neighbours share a cache line. Older counters
+ * and string keys lie in many small hash maps, the pieces.
  */
 import { blank } from './counter-map.ts';
 import { CounterPieces, PIECES, pieceOfCounter } from './counter-pieces.ts';

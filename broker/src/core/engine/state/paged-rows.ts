@@ -1,6 +1,9 @@
 /**
- * Pages out the rows that belong to no page of a process instance. The store has them in their table anyway, so nothing is written
- * for it. Memory keeps the key of each, with its date and the hashes of the names by which it is found.
+ * Pages single rows out of memory, such as messages and timers. (The core rows of a process instance leave together instead, as one page.)
+ * The store on disk has these rows anyway, so nothing is written for it. Memory keeps only the key of each row, its date, and the hashes of
+ * the names by which it is found.
+ *
+ * An engine step that needs such a row is stopped: it is undone, and repeated after the row is loaded.
  */
 import type { TenantUse } from '../../protocol/shared-limit.ts';
 import { pieceOfCounter } from './counter-pieces.ts';
@@ -23,7 +26,7 @@ interface Paging<K, R> {
   dateOf?(row: R): number | undefined;
   /** Whether a row must stay in memory. */
   stays?(row: R, key: K): boolean;
-  /** For a table whose other rows are in pages: the heap of those that need not stay. */
+  /** For a table whose other rows leave with their instance's page: the heap of the rows that can be paged out singly. */
   pageableBytes?(): number;
   /** Counts the rows of each tenant, in memory or not. */
   readonly tenants?: { readonly use: TenantUse; of(row: R): string };
@@ -98,7 +101,10 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
     return this.#sets;
   }
 
-  /** Tells what a row leaves when it is paged out: its ranks, each with the number of one of the {@link sets}, and the tenant that counts it. */
+  /**
+   * Reports what memory would keep of a row, for the summaries that let a start skip reading it. Calls `tell` with each rank and the number
+   * of its set in {@link sets}, and with the tenant that counts the row.
+   */
   describe(key: K, row: R, tell: (setOrTenant: number | string, rank: number) => void): void {
     const { dateOf, tenants } = this.#paging;
     tell(0, rankOf(key));
@@ -113,7 +119,7 @@ export class PagedRows<K extends Key = Key, R extends object = object> implement
     if (tenants !== undefined) tell(tenants.of(row), 0);
   }
 
-  /** The {@link sets} were filled with rows that have not been in memory. */
+  /** Must be called after the {@link sets} were filled from a summary, with rows that have never been in memory. */
   filled(rowBytesMax: number, rowsByTenant: ReadonlyMap<string, number>): void {
     this.#rowBytesMax = rowBytesMax;
     for (const [tenantId, count] of rowsByTenant) this.#paging.tenants?.use.add(tenantId, count);

@@ -1,4 +1,9 @@
-/** Foresees what is needed of the rows that are paged out, so that few reads bring it. No result depends on this. */
+/**
+ * Prefetching: predicts which paged-out rows, those that are only in the store on disk, the next records will need, so that few reads load
+ * them. No result depends on this. A step that needs an unforeseen row is undone, and repeated once the row is loaded.
+ *
+ * The core rows of a process instance are loaded together, as a page; others, such as timers and messages, one by one.
+ */
 
 import { NO_KEY } from '../../protocol/key.ts';
 import type { AnyRecord } from '../../protocol/record.ts';

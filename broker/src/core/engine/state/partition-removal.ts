@@ -8,12 +8,14 @@ const REMOVAL = 0;
 
 type Removal = Value<'PARTITION_REMOVAL'>;
 
-/** See the value type PARTITION_REMOVAL. */
+/** A removal under way, from `previousCount` partitions to `partitionCount`. `isClosed`: the leaving ones are empty and out of use. */
 export interface OpenRemoval extends Pick<Removal, 'partitionCount' | 'previousCount' | 'dropsHistory' | 'allowsSignals'> {
   readonly isClosed: boolean;
 }
 
-/** `partitionCount` partitions have stayed. No deleted one has ever used a higher key, position or term than these. */
+/**
+ * A finished removal, after which `partitionCount` partitions remain. No deleted one has used a higher key, position or term than these.
+ */
 export interface Deletion extends Pick<Removal, 'partitionCount' | 'lastKey' | 'lastPosition' | 'lastTerm'> {
   /** Milliseconds since 1970. */
   readonly timeMs: number;
@@ -52,7 +54,7 @@ export class PartitionRemoval {
     return this.#row.deletion;
   }
 
-  /** To keep all partitions calls the removal off. */
+  /** Stores the removal under way. One that keeps all partitions calls the removal off. */
   put({ partitionCount, previousCount, dropsHistory, allowsSignals }: Removal, isClosed: boolean): void {
     const { deletion } = this;
     const open = { partitionCount, previousCount, dropsHistory, allowsSignals, isClosed };

@@ -21,7 +21,7 @@ interface BannedRow {
 /** The last time that partitions were added to the cluster. */
 export interface PartitionAdditionRow {
   readonly value: Value<'PARTITION_ADDITION'>;
-  /** The distribution whose end allows the next step. */
+  /** The key of the distributed command that all partitions must acknowledge before the addition's next step. */
   readonly distributionKey: number;
   /** Whether the new partitions may get instances. Only the deployment partition knows it. */
   readonly isComplete: boolean;
@@ -34,7 +34,7 @@ export interface PartitionAdditionRow {
 export class PartitionState {
   readonly counters: Table<string, CounterRow>;
   readonly banned: Table<number, BannedRow>;
-  /** Follows the row of the fleet. Unless it is empty, it counts in place of the zone of the brokers. */
+  /** The time zone that the cluster keeps while it is in a fleet. Unless it is empty, it overrides the configured one. */
   fleetTimeZone = '';
   readonly #configuration: Table<string, Value<'PARTITION'>>;
   readonly #additions: Table<string, PartitionAdditionRow>;
@@ -109,7 +109,7 @@ export class PartitionState {
     this.putAddition({ value: { ...addition.value, definitionKeys: [] }, distributionKey: -1, isComplete: true });
   }
 
-  /** The highest counter issued so far. */
+  /** The highest key issued so far. */
   get lastKey(): number {
     return this.#lastKey;
   }
@@ -123,8 +123,8 @@ export class PartitionState {
   }
 
   /**
-   * The step stands: the keys it used are taken for good. A row for each key would cost as much as
-   * all else that is done with one.
+   * Stores the highest key once, at the end of a successful engine step. To write the row for each key would be as costly as all its other
+   * work.
    */
   commitKeys(): void {
     if (this.#lastKey > this.#committedKey) this.counters.put('lastKey', { value: this.#lastKey });

@@ -1,4 +1,8 @@
-/** The messages about permits between this partition and others. Each is handled once, and in its order. */
+/**
+ * The state of the reliable channels (go-back-N) over which partitions exchange permits. A permit is the right to activate one job under a
+ * limit: a slot of its concurrency and a start of its rate. Partition 1, the lender, lends permits to all partitions. Each message is
+ * handled once, and in order.
+ */
 import type { PermitNote } from '../../protocol/values/job-limit.ts';
 import { backoffMs, dueCommand, ResendIndex } from './resending.ts';
 import { Table } from './table.ts';
@@ -13,7 +17,9 @@ export interface LinkRow {
   /** The sequence of the last message in each direction. */
   readonly sent: number;
   readonly received: number;
-  /** The last messages that were sent. At most two of them speak of a bucket before the other side answers. */
+  /**
+   * The sent messages without an acknowledgement. They stay few: at most two concern one bucket of a limit before the other side answers.
+   */
   readonly unacknowledged: readonly (readonly PermitNote[])[];
   readonly sentAtMs: number;
   readonly waitMs: number;

@@ -1,4 +1,12 @@
-/** The state of the lender: which partition has how many permits of each bucket, and which ones want more. */
+/**
+ * The lender's state for limits. A permit is the right to activate one job under a limit: a slot of its concurrency and a start of its
+ * rate. Partition 1, the lender, lends permits to all partitions. A bucket is the set of jobs that a limit counts together: those with the
+ * same value of the limit's key expression.
+ *
+ * A pool records, for one bucket, which partition has how many slots and which want more. Rates follow the generic cell rate algorithm,
+ * with `arrivalUs` as the theoretical arrival time. Each partition may use a reserve of slots without asking, until the bucket is pooled,
+ * which turns the reserves into lent slots.
+ */
 import type { Pool } from '../../protocol/values/job-limit.ts';
 import { DueDates } from './due-dates.ts';
 import type { JobLimits, Limit } from './job-limits.ts';

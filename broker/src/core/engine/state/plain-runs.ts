@@ -1,6 +1,7 @@
 /**
- * Plain runs: the row of the job has the input, and stands for the element instances and variables, too. Whoever asks for one of those
- * gets them as ordinary rows from then on. Like paging, that changes no result, so replicas may keep a run in different forms.
+ * Plain runs: the compact form of enqueued jobs. The job's row holds the input, and also stands for the rows of the process instance, its
+ * task and its variables. As soon as any code asks for one of those, the run is expanded to ordinary rows. That changes no result and has
+ * no event, so replicas may keep one run in different forms.
  */
 import { elementsOfRun, variablesOfRun } from '../../protocol/expand-record.ts';
 import { type ElementInstances, newElementRow } from './element-instances.ts';

@@ -1,4 +1,7 @@
-/** A sorted set of keys with a number each, in typed arrays. An entry takes 6 to 16 bytes, and the garbage collector does not see it. */
+/**
+ * A sorted set of keys, each with a number, its rank, such as a date or a hash. It lies in typed arrays, like the leaves of a B-tree. An
+ * entry takes 6 to 16 bytes, and the garbage collector does not see it.
+ */
 
 type Key = number | string;
 

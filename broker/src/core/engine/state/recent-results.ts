@@ -1,6 +1,7 @@
 /**
- * The results of runs that have just completed, and what the state lacks to answer a read of a plain run. Only the leader has them;
- * whatever it has forgotten is in the history.
+ * The leader's cache of the results of runs (enqueued jobs) that have just completed, so that a read need not wait for the history
+ * database. For plain runs, those stored as a single job row, it also has the details of a whole read, such as the first lease. Whatever
+ * the cache has forgotten is in the history.
  */
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
@@ -12,16 +13,16 @@ import type { State } from '../state/state.ts';
 /** A generation takes results for so long, and is forgotten after twice that. Milliseconds. */
 export const GENERATION_MS = 1_000;
 const GENERATION_RESULTS_MAX = 2_000;
-/** Of all its results together, and of all its inputs, in UTF-16 units. */
+/** Limit for all results of a generation together, and for all its inputs, in UTF-16 units. */
 export const GENERATION_LENGTH_MAX = 1024 * 1024;
-/** Past it, all are forgotten: no event here says that a job has moved away. */
+/** Above this, all first leases are forgotten. They could pile up, because nothing here notices a job that moves to another partition. */
 const FIRST_LEASES_MAX = 100_000;
-/** Whole runs are kept for so long after a read, because their inputs then outlive the young generation of the heap. Milliseconds. */
+/** Whole runs are cached only within this time after a read, because keeping their inputs costs garbage collection. Milliseconds. */
 const READ_FOR_MS = 60_000;
 
 type Job = Value<'JOB'>;
 
-/** A plain run that has completed behind a lease of this leader, and has no output. Times are milliseconds since 1970. */
+/** A plain run that has completed after a first lease from this leader, and has no output. Times are milliseconds since 1970. */
 export interface CompletedRun extends Pick<Job, 'type' | 'attempt' | 'tags' | 'enqueuedAt' | 'run'> {
   readonly businessId: string;
   readonly input: string;
@@ -95,13 +96,13 @@ export class RecentResults {
         this.#firstLeases.delete(record.key);
       } else if (record.intent === 'CANCELED') this.#firstLeases.delete(record.key);
       else if (record.intent === 'LINKED') {
-        // The history leads from the key to the retry.
+        // The run was retried. Only the history can lead from its key to the retry.
         for (const generation of [this.#young, this.#old]) generation?.results.delete(record.key);
       } else if (record.key === job?.processInstanceKey && record.intent === 'ELEMENT_COMPLETED') {
         const definition = definitions.get(job.processDefinitionKey);
         if (definition !== undefined && isJobDefinition(definition.value)) this.#add(job, nowMs);
       } else if (record.valueType === 'HISTORY_DELETION') {
-        // The record does not name the runs that the deleted instance has called.
+        // All is forgotten, because the record does not name the runs that the deleted instance has called.
         this.#young = this.#old = undefined;
       }
     }

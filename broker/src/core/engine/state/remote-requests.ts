@@ -1,4 +1,7 @@
-/** Requests between partitions: those sent and not answered yet, and those received and handled. */
+/**
+ * Exactly-once delivery of messages and signals between partitions: those that this partition has sent and must repeat until they are
+ * acknowledged, and those that it has received and must not handle again.
+ */
 
 import { counterOfKey, PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -51,7 +54,7 @@ type RemoteRequest = Pick<Value<'SIGNAL' | 'MESSAGE'>, 'sourceKey' | 'firstUnack
  * key its sender has all acknowledgements, and one number then stands for all requests before that key.
  */
 export class HandledRequests {
-  /** By wire key of the thing that the sender passes on. */
+  /** By the sender's key for the message or signal, which includes its partition. */
   readonly table: Table<string, object>;
   /** By the partition number of the sender. */
   readonly #firstUnacknowledged: Table<number, { readonly counter: number }>;

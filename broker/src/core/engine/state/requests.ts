@@ -88,8 +88,8 @@ export class Requests {
   }
 
   /**
-   * Remembers the result of an instance as long as the request that created it. If that had no id, it is remembered
-   * under its number from now on.
+   * Remembers the result of an instance as long as the request that created it. If the client gave no request id, it is remembered under
+   * the gateway's number for the request (`awaitedBy`).
    */
   rememberResult(value: Value<'PROCESS_INSTANCE_CREATION'>, result: Value<'PROCESS_INSTANCE_RESULT'>, atMs: number): void {
     const name = creationName(value);
@@ -138,9 +138,12 @@ function nameOfCreate(tenantId: string, requestId: string): string {
   return tenantId === DEFAULT_TENANT ? requestId : `PROCESS_INSTANCE_CREATION\n${tenantId}\n${requestId}`;
 }
 
-/** Whether a new run holds an id that outlasts its request. Then the id notes the request, which saves a row for each job. */
+/**
+ * Whether a new enqueued job reserves its id for longer than requests are remembered. The reservation then records the request id, too,
+ * which saves a row for each job.
+ */
 export function notesRequest({ requestId, enqueued, processInstanceKey }: Value<'PROCESS_INSTANCE_CREATION'>): boolean {
   const reservesId = enqueued.runKey >= 0n && counterOfKey(enqueued.runKey) === processInstanceKey;
-  // The reservation of a sequence does not last for `keepIdMs`.
+  // For a job in a sequence, `runKey` is that of the sequence's reservation, which does not last for `keepIdMs`.
   return reservesId && enqueued.inSequence.id === '' && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS;
 }

@@ -1,4 +1,7 @@
-/** Which rows are in memory, and what a step lacked. */
+/**
+ * Lets the synchronous engine have more state than memory. It tracks which rows may be only in the store on disk, and collects those that
+ * an engine step (the processing of one record) has lacked, so that they can be loaded before the step is repeated.
+ */
 import { PagedMap } from './paged-map.ts';
 
 /** Rows of one table. */
@@ -13,7 +16,7 @@ export interface MissingRows {
   readonly keys: readonly number[];
   /** Names of queues whose next jobs are not known. */
   readonly queues: readonly string[];
-  /** Rows that are in no page: see `paged-rows.ts`. */
+  /** Rows that are loaded one by one, such as timers and messages, and not with the page of their process instance. */
   readonly rows: readonly TableKeys[];
 }
 

@@ -10,7 +10,7 @@ export const ROUTING_SETTLE_MS = 60 * 60_000;
 /** Key of the only row. */
 const ROUTING = 0;
 
-/** See the value type ROUTING. Both numbers are equal unless a change is under way. */
+/** The number of partitions now, and before the last change. Both are equal unless a change is under way. */
 export interface RoutingRow {
   readonly partitionCount: number;
   readonly previousCount: number;

@@ -1,4 +1,7 @@
-/** Where rows keep the values of users, which may refer to objects of the codec. */
+/**
+ * Says for each table where its rows hold user data. A payload codec may have moved such data to an object store and left a reference, and
+ * the engine records when a row drops one.
+ */
 import type { Value } from '../../protocol/value-types.ts';
 import type { OutputHead, OutputItem } from '../../protocol/values/run-output.ts';
 import type { TableName } from './tables.ts';
@@ -12,7 +15,10 @@ interface WithVariables {
 
 const ofValue = ({ value }: { readonly value: WithVariables }): Payload => value.variables;
 
-/** A new table must say here whether its rows have values of users. Otherwise `sweep` would delete objects that a backup needs. */
+/**
+ * A new table must say here whether its rows have values of users. Otherwise the sweep of the object store would delete objects that a
+ * backup still refers to.
+ */
 export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) | undefined>> = {
   variables: ({ value }: { readonly value: string }) => value,
   'loop-outputs': ({ output }: { readonly output: string }) => output,
@@ -41,7 +47,8 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   // These only repeat an answer.
   requests: undefined,
   'create-requests': undefined,
-  // These keep a record without its variables. The end of a plain run drops its input itself, because an expansion only moves it.
+  // These keep a record without its variables. The job row of a compactly stored (plain) run does have the input. But its applier reports
+  // that when the run ends, because the row also loses the input when it is merely expanded to variable rows.
   jobs: undefined,
   creations: undefined,
   // The others have no values of users.

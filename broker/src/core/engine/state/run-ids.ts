@@ -1,4 +1,7 @@
-/** The reserved ids and sequences. Until a reservation is migrated, it is a message with the same key, and is found there. */
+/**
+ * The id reservations: rows that keep a second enqueued job from taking an id or a sequence name. Old releases stored a reservation as a
+ * buffered message. Until it is migrated to this table, under the same key, it is found among the messages.
+ */
 
 import { NO_KEY } from '../../protocol/key.ts';
 import { isReservation, messageNamed, reservationOfMessage } from '../../protocol/legacy-reservations.ts';
@@ -21,9 +24,9 @@ export class RunIds {
   readonly table: Table<number, ReservationRow>;
   readonly paged: PagedRows<number, ReservationRow>;
   readonly deadlines: DueIndex<ReservationRow>;
-  /** With the reservations that are messages. */
+  /** The number of reservations of each tenant, including those that are still messages. */
   readonly use: TenantUse;
-  /** Due at once while messages are left to migrate. So the migration keeps no place, and goes on under any leader. */
+  /** Due at once while messages are left to migrate. So the migration needs no cursor, and goes on under any leader. */
   readonly migration: { next(): number | undefined };
   readonly #byName: PagedIndex<string, ReservationRow>;
   readonly #messages: Messages;
@@ -56,7 +59,9 @@ export class RunIds {
     return legacy === undefined ? reservation : reservationOfMessage(legacy.value);
   }
 
-  /** -1 without a reservation. One that is leaving may have a newer one beside it, and then that counts. */
+  /**
+   * The key of a reservation; -1 without one. If one that is leaving for another cluster has a newer one beside it, the newer one counts.
+   */
   keyOf(name: ReservationName): number {
     const key = this.table.size === 0 ? -1 : (this.#byName.keys(nameOf(name)).at(-1) ?? NO_KEY);
     if (this.#legacyKeys.size === 0) return key;
@@ -70,7 +75,7 @@ export class RunIds {
     return this.#legacyKeys.size === 0 ? keys : [...keys, ...this.#messages.pagedWithId(messageNamed(name))];
   }
 
-  /** A message with the key is migrated by this. */
+  /** Stores a reservation. It replaces a message with the same key, which migrates it. */
   put(key: number, value: IdReservation): void {
     if (this.#legacyKeys.size > 0) this.#messages.table.delete(key);
     this.table.put(key, { value });

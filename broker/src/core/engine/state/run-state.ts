@@ -1,6 +1,7 @@
 /**
- * Decides the state of an open run, which is that of its job. Each event says on its own which state it leaves, so a change needs no
- * record beside it. The appliers and the history both ask here, and `test/features/runs/run-state.test.ts` compares them.
+ * Decides the state that users see of an open run, the process instance of an enqueued job. It follows from the state of the job, and each
+ * event of a job says on its own which state results. So a change needs no record of its own. The appliers and the history database both
+ * use these functions, and `test/features/runs/run-state.test.ts` compares them.
  */
 
 import { NO_KEY } from '../../protocol/key.ts';
@@ -50,7 +51,7 @@ export function dueAtOf({ state, value }: JobRow): number {
   return state === 'PARKED' && value.stepDueAt >= 0 ? value.stepDueAt : value.recurringTime;
 }
 
-/** Whether a job waits because the last worker that asked for it could not continue its journal. */
+/** Whether a job waits because the last worker that got it had code that could not replay its durable steps. */
 export function lacksWorker({ state, value }: JobRow): boolean {
   return value.handBacks > 0 && (state === 'ACTIVATABLE' || (state === 'FAILED' && value.recurringTime >= 0));
 }
@@ -63,7 +64,7 @@ export function taskOfRun(elements: ElementInstances, key: number): number {
   return latest;
 }
 
-/** A run has no job between the end of that and its own, or if that could not be created. */
+/** The state of a run without a job: either the job has just completed, or it could not be created and the run has an incident. */
 export function runStateWithoutJob(hasIncident: boolean): RunState {
   return hasIncident ? 'FAILED' : 'WAITING';
 }

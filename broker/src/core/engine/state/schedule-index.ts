@@ -1,11 +1,16 @@
-/** The names of a partition's schedules in their order, and their sums. Neither a page nor a metric looks at all schedules. */
+/**
+ * A sorted index of the names of a partition's schedules, and totals over them. So neither a listing nor a metric has to scan all
+ * schedules.
+ */
 import type { ScheduleProgress } from '../../protocol/values/schedule.ts';
 import { RankedKeys } from './ranked-keys.ts';
 
-/** Schedules by their state, and their waiting and skipped times. */
+/** The number of schedules in each state, and of their waiting and skipped occurrences. */
 export type ScheduleSums = Record<'active' | 'paused' | 'ended' | 'failing' | 'waiting' | 'skipped', number>;
 
-/** Ranks of the index. A schedule with a run is a suspect, because its row may not know of an incident yet. */
+/**
+ * The two lists of the index: all schedules, and those that may be failing. One with an open run may have an incident that its row lacks.
+ */
 const [ALL, SUSPECTS] = [0, 1];
 const NAMES_PER_READ = 128;
 

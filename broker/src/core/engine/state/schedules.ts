@@ -1,4 +1,6 @@
-/** The schedules of a partition. */
+/**
+ * The schedules of a partition. A schedule is frozen while it moves to another partition: it is then out of the table, but still counts.
+ */
 
 import { TenantUse } from '../../protocol/shared-limit.ts';
 import { type ScheduleValue, scheduleName } from '../../protocol/values/schedule.ts';
@@ -27,7 +29,7 @@ export class Schedules {
   readonly index = new ScheduleIndex();
   /** The length of all variables. */
   readonly characters = new TenantUse();
-  /** By name: those that are in a sealed move instead of the table. */
+  /** The frozen schedules, by name. */
   readonly #frozen = new Map<string, ScheduleValue>();
   readonly #byName;
   readonly #byRun;
@@ -80,7 +82,10 @@ export class Schedules {
     return this.table.size === 0 ? undefined : this.#byRun.first(processInstanceKey);
   }
 
-  /** Marks those that were due until then or have waiting times, and makes them due. The mark travels in a move. */
+  /**
+   * After a restore: marks the schedules that may have started runs in the lost period, which ends at `lostUntilMs`, and makes them due.
+   * Their next command skips those occurrences. The mark is part of the row, so it survives a move.
+   */
   noteLoss(lostUntilMs: number): void {
     for (const [key, { value }] of [...this.table.entries()]) {
       const { dueAtMs, waiting } = value.progress;

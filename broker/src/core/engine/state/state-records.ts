@@ -1,6 +1,6 @@
 /**
- * The state of a partition as events, for exporters that begin with a snapshot: everything that
- * exists is told as if it had just been created.
+ * Describes the state of a partition as events, for exporters that begin with a snapshot: everything that exists is reported as if it had
+ * just been created. Rows that are paged out, that is, only in the store on disk, have functions of their own.
  */
 
 import { messageOfReservation } from '../../protocol/legacy-reservations.ts';
@@ -30,7 +30,7 @@ export interface Moment {
   readonly timestampMs: number;
 }
 
-/** Tells rows of one kind. `R` is the row, `V` the value type. */
+/** Turns rows of one kind into events. `R` is the row, `T` the value type. */
 type RowsToEvents = <T extends ValueTypeName, R extends object>(
   rows: Iterable<readonly [number, R]>,
   valueType: T,
@@ -228,7 +228,7 @@ function jobIntent(row: JobRow): 'CREATED' | 'DELAYED' | 'FAILED' | 'ERROR_THROW
   return row.state === 'FAILED' || row.state === 'ERROR_THROWN' || row.state === 'PARKED' ? row.state : 'CREATED';
 }
 
-/** Readers take a deadline that has not passed for a lease. A job keeps it if its outcome is deferred, or its worker has vanished. */
+/** Readers take a deadline in the future for a lease. So it is cleared in a job that still has one but is no longer with a worker. */
 function jobValue({ state, value }: JobRow, { timestampMs }: Moment): Value<'JOB'> {
   return state === 'REPORTED' || (state !== 'ACTIVATED' && value.deadline >= timestampMs) ? { ...value, deadline: -1 } : value;
 }

@@ -54,12 +54,12 @@ import { VersionedFiles } from './versioned-files.ts';
 /**
  * The state of one partition: what its events add up to, and nothing else.
  *
- * - Only the appliers in `events/` change it. Processors of commands read it and emit events, so a
- *   replay of the log, on this broker or another, gives the same state.
+ * - Only the appliers in `appliers/` change it. Processors of commands read it and emit events, so a replay of the log, on this broker or
+ *   another, gives the same state.
  * - A step of the engine is one transaction: {@link UndoLog} takes back all its changes if it fails.
  * - Each member holds one kind of thing: its tables, and the indexes that are derived from them.
- * - The store on disk holds the rows of all tables at one position of the log. A restart loads them
- *   and applies the events behind that position.
+ * - The store on disk holds the rows of all tables at one position of the log. A restart loads them and applies the events behind that
+ *   position.
  */
 export class State {
   /** Whether this is the deployment partition, whose counter definitions take their keys from. */
@@ -142,8 +142,8 @@ export class State {
     this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];
   /**
-   * Those that a start need not read. Each of their rows must work while it is paged out, and leave only what `PagedRows.describe`
-   * tells. So no watcher may count them.
+   * The tables that a starting broker need not read, because a stored summary replaces that. Their rows begin paged out, with only what
+   * `PagedRows.describe` reports in memory. So no watcher may count them.
    */
   readonly summarizedTables = [
     ...[this.creations, this.runIds, this.lastingRequests, this.failedRuns].map(({ paged }) => paged),

@@ -1,4 +1,7 @@
-/** What is suspended, and the queues of what has reached suspended instances. */
+/**
+ * What is suspended (instances, processes, job types), and the deferred commands: what has reached a suspended instance, and waits in its
+ * queue for the resume.
+ */
 import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy } from './group-index.ts';
@@ -112,7 +115,9 @@ export class Suspensions {
     return this.#ended.size > 0 ? 0 : undefined;
   }
 
-  /** An instance has ended, and with it its suspension and its queue. Messages stay until a release returns them, which is due at once. */
+  /**
+   * Removes the suspension and the queue of an instance that has ended. Deferred messages stay, and are due to be published again at once.
+   */
   instanceEnded(processInstanceKey: number): void {
     if (!this.isUsed) return;
     for (const key of this.deferredOf(processInstanceKey)) {

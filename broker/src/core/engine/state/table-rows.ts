@@ -1,4 +1,7 @@
-/** Takes the rows of a move out of their tables, and puts them in. For appliers. */
+/**
+ * Takes the rows of a process instance out of their tables, and puts them in, when the instance moves to another partition. It is frozen
+ * between leaving the source and the target's answer. For appliers.
+ */
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import type { ElementInstanceRow } from './element-instances.ts';
 import { existing } from './existing.ts';
@@ -52,7 +55,7 @@ const TABLE_IDS = new Map(
 );
 
 export const ALL_LISTS: readonly ListName[] = [...TABLE_IDS.keys()];
-/** A frozen instance keeps its business id and its start lock until the target has them. */
+/** A frozen instance keeps its business id and the lock of its message start event until the target has them, so no duplicate can start. */
 export const ID_LISTS: readonly ListName[] = ['creations', 'locks'];
 /** Without these rows nothing can reach an instance, and nothing of it comes due. */
 export const RUNNING_LISTS = ALL_LISTS.filter((list) => !ID_LISTS.includes(list) && list !== 'formerKeys');
@@ -66,7 +69,7 @@ export function removeRows(state: State, rows: InstanceRows, lists: readonly Lis
   requireRows(state, rows);
   for (const { key } of rows.elements) state.plainRuns.expand(key);
   for (const list of lists.toReversed()) {
-    // A job also leaves its lane, and output has chunks.
+    // Jobs and output have their own `delete`: a job must also leave its limit's counters, and output has further rows.
     const table =
       list === 'jobs' || list === 'outputs' ? state[list] : state.tables.get(existing(TABLE_IDS.get(list), 'the table of the list', list));
     for (const { key } of rows[list].toReversed())

@@ -41,7 +41,7 @@ export interface Cell<R> {
 interface OwnCell<K, R> {
   readonly key: K;
   row: R;
-  /** Its index among the cells that have changed since they were stored; {@link STORED} or a hand-over for the others. */
+  /** Its index in the list of changed cells. Otherwise negative: {@link STORED}, or the number of the hand-over that took it. */
   place: number;
   /** The store has never had a row of this key. */
   isNew: boolean;
@@ -49,7 +49,7 @@ interface OwnCell<K, R> {
   bytes: number;
 }
 
-/** Each hand-over to the store gives its cells the next lower number. */
+/** The `place` of a cell that the store has. Each hand-over to the store gives its cells the next lower number. */
 const STORED = -1;
 
 /**
@@ -227,7 +227,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   /**
-   * The store keeps the row in the page of its process instance from now on. Returns whether the store
+   * From now on the store keeps the row in its process instance's page, one value with all the instance's rows. Returns whether the store
    * may have the row in this table, too.
    */
   moveToPage(key: K): boolean {

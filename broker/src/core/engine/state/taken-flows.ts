@@ -50,7 +50,7 @@ function applyTo(byId: Map<string, TakenFlow>, change: TakenFlow): void {
   else byId.delete(change.flowId);
 }
 
-/** A row with a long list. It is stored like any other, because `flows` is an own, enumerable member. */
+/** A row with a long list. It is stored like any other, because `flows` is an own, enumerable getter. */
 class IndexedRow implements TakenFlowsRow {
   static readonly #FLOWS = {
     enumerable: true,

@@ -1,6 +1,6 @@
-/** Names of what belongs to a tenant, as keys of maps. */
+/** Builds the map keys for things whose id is unique only within a tenant. */
 
-/** Returns one text for an id in a tenant. */
+/** Returns one string for a tenant and an id. */
 export type TenantName = (tenantId: string, id: string) => string;
 
 /**

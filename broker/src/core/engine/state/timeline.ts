@@ -1,4 +1,10 @@
-/** What a restore needs to know of a partition, and whether it is paused after one. */
+/**
+ * What a partition stores for backup and disaster recovery, in one row: the positions in other partitions' logs that it depends on, its
+ * last restore, whether it is still paused after that, and how far the planned promotion of a standby has come.
+ *
+ * A timeline is one unbroken history of a cluster. Each restore, and each promotion of a standby, begins a new one, which is identified by
+ * the log position of its event RESTORED. A planned promotion loses nothing; a restore or a forced promotion may lose the latest work.
+ */
 
 import type { Cause } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -15,35 +21,41 @@ interface TimelineRow {
   readonly restore?: LastRestore;
   readonly quiescence?: Quiescence;
   readonly losses?: Losses;
-  /** See `lostUntil` of TIMELINE. Only until the resume. */
+  /**
+   * Until when the replaced timeline may have kept running, in milliseconds since 1970, or UNTIL_RESUME. Schedules skip the occurrences up
+   * to then, which may have started there. It is stored only until the resume.
+   */
   readonly lostUntil?: number;
 }
 
-/** The restores and forced promotions of a partition. */
+/** The restores and forced promotions of a partition, each of which may have lost work. */
 interface Losses {
   readonly count: number;
-  /** Higher keys were given out after the last of them. */
+  /** All keys that were given out since the latest loss are higher than this. */
   readonly lastKey: number;
-  /** The keys above it, up to `lastKey`, belong to the work that the last of them has lost. */
+  /** The last key before the point that was restored. The keys above it, up to `lastKey`, may have been used in the lost work. */
   readonly cutKey: number;
 }
 
-/** How far a partition is with a planned promotion. */
+/** Which attempt at a planned promotion is under way, and whether the partition still takes commands (`intake`). */
 export type Quiescence = Pick<Value<'TIMELINE'>, 'attempt' | 'intake'>;
 
-/** Where the last restore of a partition has left out positions. */
+/** The last restore of a partition. The commands between `cutPosition` and `position` have had no effect. */
 export interface LastRestore {
-  /** The last command of the former timeline that has happened. */
+  /** The position of the last command that was kept from the former timeline. */
   readonly cutPosition: number;
-  /** That of the event RESTORED, with which this timeline begins. */
+  /** The position of the event RESTORED, with which this timeline begins. */
   readonly position: number;
-  /** Only of a promoted standby: the position of the oldest timeline of which it has lost nothing. After a forced promotion, its own. */
+  /**
+   * Only for a promoted standby: the oldest timeline since which nothing was lost. A planned promotion takes it over from the replaced
+   * cluster. After a forced one it is this timeline itself.
+   */
   readonly completeSince?: number;
 }
 
 const FIRST_ROW: TimelineRow = { causes: [], isPaused: false };
 
-/** Returns the highest position of each partition in both, at the index of its id minus 1. */
+/** Merges `causes` into `positions`, which has the highest log position of each partition at the index of its id minus 1. */
 export function withCauses(positions: readonly number[], causes: readonly Cause[]): readonly number[] {
   const highest = [...positions];
   for (const { partitionId, position } of causes) {
@@ -53,7 +65,7 @@ export function withCauses(positions: readonly number[], causes: readonly Cause[
   return highest;
 }
 
-/** See the value type TIMELINE. */
+/** Reads and changes the row. Only appliers of TIMELINE events change it. */
 export class Timeline {
   readonly #table: Table<number, TimelineRow>;
   #row = FIRST_ROW;
@@ -65,12 +77,15 @@ export class Timeline {
     });
   }
 
-  /** The highest position of each other partition that this state depends on, at the index of its id minus 1. */
+  /**
+   * The highest position of each other partition that this state depends on, at the index of its id minus 1. A consistent restore must
+   * include these.
+   */
   get causes(): readonly number[] {
     return this.#row.causes;
   }
 
-  /** While it is, no job is activated, and nothing becomes due but the repeats of requests between partitions. */
+  /** Whether it is paused after a restore. Then no job is activated, and only the repeats of requests between partitions become due. */
   get isPaused(): boolean {
     return this.#row.isPaused;
   }
@@ -98,7 +113,7 @@ export class Timeline {
     return this.#row.quiescence?.attempt === attempt && this.#row.quiescence.intake === intake;
   }
 
-  /** Phases only advance, so a broker that has read an outdated request does no harm. */
+  /** Whether the stored phase precedes this one. Phases only advance, so a broker that acts on an outdated request does no harm. */
   isBefore({ attempt, intake }: Quiescence): boolean {
     const { quiescence: own } = this.#row;
     return own === undefined || (attempt - own.attempt || INTAKES.indexOf(intake) - INTAKES.indexOf(own.intake)) > 0;

@@ -1,6 +1,6 @@
 /**
- * What makes events go on, other than messages: timers, signals, conditions and compensation, and
- * triggers that are not handled yet.
+ * The tables for the triggers of BPMN events other than messages: timers, signal, condition and compensation subscriptions, and the
+ * triggers that have occurred and are not handled yet.
  */
 
 import type { Value } from '../../protocol/value-types.ts';
@@ -256,10 +256,7 @@ export interface CompensationRow {
   readonly value: Value<'COMPENSATION_SUBSCRIPTION'>;
 }
 
-/**
- * What completed activities left behind so that they can be undone: by the scope they lay in, the
- * handler that undoes them, the event that asked.
- */
+/** The completed activities that can be compensated: by their scope, by the handler that compensates them, and by the event that asked. */
 export class CompensationSubscriptions {
   readonly table: Table<number, CompensationRow>;
   readonly #ofScope;
@@ -277,17 +274,17 @@ export class CompensationSubscriptions {
     this.#ofInstance = indexBy(this.table, (row) => row.value.processInstanceKey);
   }
 
-  /** Keys of what was left in a scope, in the order of completion. */
+  /** Keys of the compensable activities of a scope, in the order of completion. */
   ofScope(scopeKey: number): readonly number[] {
     return this.#ofScope.keys(scopeKey);
   }
 
-  /** Whether anything was left in a scope. */
+  /** Whether a scope has any compensable activity. */
   hasAnyIn(scopeKey: number): boolean {
     return this.#ofScope.has(scopeKey);
   }
 
-  /** Whether anything was left in a scope that no throw event has asked for. */
+  /** Whether a scope has a compensable activity that no throw event has asked for. */
   hasOpenIn(scopeKey: number): boolean {
     return this.hasAnyIn(scopeKey) && this.#hasIn(scopeKey, (row) => row.state === 'OPEN');
   }
@@ -302,7 +299,7 @@ export class CompensationSubscriptions {
     return false;
   }
 
-  /** What an activity left that has completed. */
+  /** The subscription of a completed activity. */
   ofActivity(activityInstanceKey: number): CompensationRow | undefined {
     return this.#row(this.#ofActivity.first(activityInstanceKey));
   }
@@ -317,7 +314,7 @@ export class CompensationSubscriptions {
     return this.#ofThrower.count(throwEventInstanceKey);
   }
 
-  /** Keys of all that a process instance has left. */
+  /** Keys of all compensation subscriptions of a process instance. */
   ofInstance(processInstanceKey: number): readonly number[] {
     return this.#ofInstance.keys(processInstanceKey);
   }

@@ -13,9 +13,9 @@ export interface Undoable extends Restorable {
   readonly id: number;
 }
 
-/** Steps with more changes are rare. Their lists are not kept. */
+/** After a step with more changes, which is rare, the lists are replaced so that their memory is freed. */
 const KEPT_CHANGES_MAX = 1_000;
-/** A reference to an object has an id, a digest and their names, so it is longer. */
+/** A payload that refers to an external object of a payload codec is at least this long, so shorter ones need no look. */
 const REFERENCE_LENGTH_MIN = 128;
 
 /**
@@ -25,7 +25,7 @@ const REFERENCE_LENGTH_MIN = 128;
 export class UndoLog {
   /** Every table of the state, by its number. */
   readonly tables = new Map<number, Undoable>();
-  /** What the step has overwritten or deleted, if it is long enough to refer to an object. */
+  /** The user data that the step has overwritten or deleted. The engine searches it for references to external objects that have ended. */
   readonly dropped: Payload[] = [];
   /**
    * Of each change, at one index: which table, which key, which row before. Three lists cost less

@@ -10,7 +10,7 @@ export interface VariableRow {
   readonly name: string;
   /** JSON text. */
   readonly value: string;
-  /** See the field of VARIABLE. */
+  /** The variable was copied from the calling instance and not written since, so it is not returned to the caller. */
   readonly isInherited?: true;
 }
 
@@ -95,7 +95,7 @@ export class Variables {
   /** The scope has ended: its variables go with it. */
   removeScope(scopeKey: number): void {
     this.#requireScope(scopeKey);
-    // The index goes as a whole: row by row, its map would shrink again and again. An undo adds the rows to a new one.
+    // The index goes as a whole: row by row, its map would shrink again and again. A rollback of the step adds the rows to a new one.
     const scope = this.#scopes.delete(scopeKey);
     if (scope === undefined) return;
     this.#bytesChanged(scopeKey, -scope.bytes);

@@ -1,7 +1,4 @@
-/**
- * Definitions that are deployed in versions, but for processes: forms, linked files, and the index
- * that decisions share.
- */
+/** Versioned definitions other than processes: the tables of forms and linked files, and the version index that decisions use, too. */
 import { GroupIndex } from './group-index.ts';
 import { Table } from './table.ts';
 import type { TableName } from './tables.ts';
@@ -58,7 +55,7 @@ export class VersionIndex<R extends object> {
       const row = this.#table.get(key);
       if (row === undefined) continue;
       const name = this.#nameOf(row);
-      // A version can arrive again under a new key, see `commands/raise-old-data.ts`. That key counts.
+      // After the upgrade of old data, a version can arrive again under a new key (`commands/raise-old-data.ts`). The newer key counts.
       if ((name.version - highest || key - bestKey) < 0 || !fits(name)) continue;
       best = row;
       bestKey = key;

@@ -1,7 +1,4 @@
-/**
- * The shape of the table of appliers: what each event of a value type does to the state. It knows
- * no value type by name.
- */
+/** The types of appliers. An applier is the function that changes the state for one kind of event, on the leader and in every replay. */
 import type { EventIntent } from '../../../protocol/command-intents.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { ValueTypeName } from '../../../protocol/value-types.ts';
@@ -13,5 +10,5 @@ export type Applier<T extends ValueTypeName> = (state: State, record: RecordOf<T
 /** The appliers of one value type. */
 export type Appliers<T extends ValueTypeName> = { readonly [I in EventIntent<T>]: Applier<T> };
 
-/** For events that only tell: nothing of the projection depends on them. */
+/** The applier of events that only inform readers of the log, and leave the state as it is. */
 export function noStateChange(): void {}

@@ -1,4 +1,4 @@
-/** Appliers of what is deployed, and of its way to the other partitions. */
+/** Appliers of deployed definitions, and of the commands that distribute them from partition 1 to the other partitions. */
 import type { Appliers } from './applier.ts';
 
 /** Appliers of PROCESS: versions of process definitions. */

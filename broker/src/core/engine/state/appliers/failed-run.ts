@@ -1,4 +1,8 @@
-/** Appliers of FAILED_RUN. */
+/**
+ * Appliers of FAILED_RUN. An enqueued job (a run) that ends as failed is kept as one row, so that it can be retried. KEPT copies its input,
+ * checkpoint, journal of durable steps and unread messages into that row. A retry seals the row against further messages, and then replaces
+ * it with a link to the new run.
+ */
 import { documentOfVariables } from '../../../protocol/document.ts';
 import { NO_KEY } from '../../../protocol/key.ts';
 import type { failedRun } from '../../../protocol/values/failed-run.ts';
@@ -37,7 +41,7 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
     failedRuns.replace(key, {
       ...run,
       view: { ...run.view, unreadMessages: run.view.unreadMessages + entries.length },
-      // Only this row has the message, so the limit must not drop it.
+      // Only this row has the message. Rows of the old format 0 may be dropped to make room, so it gets the present format.
       options: { ...run.options, edition: FORMAT },
       entries: [...run.entries, ...entries],
       hasLateMail: true,

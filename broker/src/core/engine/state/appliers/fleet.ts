@@ -1,13 +1,13 @@
-/** Appliers of FLEET. */
+/** Appliers of FLEET: what a partition stores about the fleet of clusters that it belongs to. */
 import type { Appliers } from './applier.ts';
 
 export const fleetEvents: Appliers<'FLEET'> = {
   CHANGED(state, { key, value }) {
     state.fleet.change(value);
     state.partition.useKey(value.keyFloor);
-    // A removed cluster may have had this id, and its instances may run elsewhere.
+    // A removed cluster may have had this cluster's id. Its instances, with keys up to `keyFloor`, may have moved and still run elsewhere.
     if (value.keyFloor > 0) state.moves.noteMoved(value.keyFloor);
-    // Any cluster can become the home, and its definitions must then get higher keys than all that there were.
+    // Any cluster can become the home, which takes the deployments. Its definitions must then get higher keys than all earlier ones.
     if (state.ownsDefinitions) state.partition.useKey(value.knownRevision);
     else state.distributions.receive(key);
     const { versions } = state.definitions;

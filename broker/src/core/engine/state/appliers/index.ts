@@ -1,4 +1,4 @@
-/** The total table of appliers: an event without one does not compile. */
+/** The table of appliers, the functions that change the state for each kind of event. An event without an applier does not compile. */
 
 import { compileLookup } from '../../../protocol/compile-lookup.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
@@ -242,12 +242,12 @@ export function applyEvent(state: State, record: AnyRecord): void {
   apply(state, record as never);
 }
 
-/** A receiver has processed a distributed command: a repeat does nothing. */
+/** Notes that this partition has processed a command that partition 1 has distributed, so that a repeat does nothing. */
 function receive(state: State, record: { readonly key: number }): void {
   if (!state.ownsDefinitions) state.distributions.receive(record.key);
 }
 
-/** The elements have been migrated one by one before. */
+/** Migrates the creation row of an instance. Its elements have had events of their own before this one. */
 function migrated(state: State, { key, value }: RecordOf<'PROCESS_INSTANCE_MIGRATION'>): void {
   const bpmnProcessId = state.elements.get(key)?.bpmnProcessId;
   if (bpmnProcessId !== undefined) state.creations.migrate(key, bpmnProcessId, value.mappingInstructions);

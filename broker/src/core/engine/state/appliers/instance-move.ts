@@ -1,4 +1,7 @@
-/** Appliers of INSTANCE_MOVE: the rows of an instance leave their tables, and return or arrive. */
+/**
+ * Appliers of INSTANCE_MOVE, which takes a running instance to another partition. At the source, SEALED takes its rows out of their tables,
+ * REFUSED puts them back, and MOVED drops the rest. At the target, ARRIVED puts them in; that answer or DECLINED is stored as the verdict.
+ */
 import type { RecordOf } from '../../../protocol/record.ts';
 import { instanceRows } from '../../../protocol/values/instance-rows.ts';
 import type { DepartureRow } from '../moves.ts';

@@ -1,4 +1,8 @@
-/** Appliers of limits, of the keys of their jobs, and of permits. */
+/**
+ * Appliers of the concurrency and rate limits of job types. A bucket is the set of jobs that a limit counts together: those with the same
+ * value of the limit's key expression. A permit is the right to activate one job under a limit: a slot of its concurrency and a start of
+ * its rate. Partition 1, the lender, lends permits to all partitions.
+ */
 import type { RecordOf } from '../../../protocol/record.ts';
 import { deleteBuckets, keyRevisionOf } from '../job-limits.ts';
 import type { State } from '../state.ts';
@@ -17,7 +21,7 @@ export const jobLimitEvents: Appliers<'JOB_LIMIT'> = {
   ADOPTED: (state, { value }) => state.jobLimits.table.put(value.type, value),
 };
 
-/** The permits of the limit before are void. */
+/** Voids the permits of a limit's previous revision. With `keepsRate`, each bucket keeps the time of its next allowed start. */
 function endRevision(state: State, { key, value, timestampMs }: RecordOf<'JOB_LIMIT'>, keepsRate: boolean): void {
   if (!state.ownsDefinitions) state.distributions.receive(key);
   const before = state.jobLimits.get(value.type);

@@ -33,7 +33,7 @@ export const jobEvents: Appliers<'JOB'> = {
   RETRIES_UPDATED: updateValue,
   CANCELED: removeJob,
   ERROR_THROWN(state, record) {
-    // Caught: the job has done its part. Uncaught: it stays, for the incident to bring it back.
+    // A caught error ends the job. After an uncaught one the job stays, so that resolving its incident can offer it again.
     if (record.value.elementId === NO_CATCH_EVENT_FOUND)
       changeState(state, { ...record, value: { ...record.value, elementId: elementIdOf(state, record) } });
     else removeJob(state, record);
@@ -47,7 +47,7 @@ export const jobEvents: Appliers<'JOB'> = {
   MIGRATED: updateValue,
   UPDATED: updateValue,
   PRIORITY_UPDATED(state, record) {
-    // The queues read the priority when a job enters them.
+    // A queue reads the priority only when a job enters it, so a waiting job leaves its queue for a moment.
     if (state.jobs.get(record.key)?.state !== 'ACTIVATABLE') return updateValue(state, record);
     updateJob(state, record, 'SUSPENDED');
     updateJob(state, record, 'ACTIVATABLE');
@@ -144,7 +144,7 @@ function transitionEnded(state: State, record: UserTaskRecord): void {
   state.userTasks.put(record.key, { state: 'CREATED', value: valueWithoutRequest(record.value), draft: undefined, listenersDone: 0 });
 }
 
-/** What was asked for is no property of the task. */
+/** The task without the fields that only describe the request which has changed it. */
 function valueWithoutRequest(value: Value<'USER_TASK'>): Value<'USER_TASK'> {
   return { ...value, action: '', changedAttributes: [], variables: '{}', deniedReason: '', variableSemantics: 'NONE' };
 }
@@ -190,7 +190,7 @@ export const incidentEvents: Appliers<'INCIDENT'> = {
     const job = state.jobs.get(record.value.jobKey);
     const element = state.elements.get(record.value.elementInstanceKey);
     const isOpen = job?.state === 'FAILED' || job?.state === 'ERROR_THROWN';
-    // A job goes with its element, but for those that the end of the element waits for.
+    // The job of a terminating element is not offered again, unless it is a listener that the termination waits for.
     const isAwaited = element?.state !== 'TERMINATING' || ENDING.has(job?.value.jobListenerEventType);
     if (job === undefined || !isOpen || element === undefined || !isAwaited) return;
     state.jobs.put(record.value.jobKey, 'ACTIVATABLE', job.value);

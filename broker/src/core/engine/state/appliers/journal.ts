@@ -1,4 +1,7 @@
-/** Appliers of the entries of journals. */
+/**
+ * Appliers of JOURNAL_ENTRY. A journal records the steps, sleeps, waits and calls of a job's handler as entries, so that a replay gets
+ * their results again. An entry is opened, and settled when it has its result.
+ */
 
 import { NO_KEY } from '../../../protocol/key.ts';
 import type { RecordOf } from '../../../protocol/record.ts';
@@ -30,7 +33,10 @@ export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
   },
 };
 
-/** A job that gets on is not the one that kills its workers. Only a step of the handler takes it past the one that was cut off. */
+/**
+ * A job that has finished a step is not crashing its workers, so its lost leases are forgiven. `wasCutOff`, which says that a step may have
+ * run without an entry, is cleared only by a step of the handler, not by a bookkeeping entry.
+ */
 function forgetLostLeases({ jobs }: State, { jobKey, name, order }: Entry): void {
   const job = jobs.get(jobKey);
   if (job?.state !== 'ACTIVATED' || (job.value.lostLeases === 0 && !job.value.wasCutOff)) return;
@@ -38,7 +44,7 @@ function forgetLostLeases({ jobs }: State, { jobKey, name, order }: Entry): void
   jobs.put(jobKey, job.state, { ...job.value, lostLeases: 0, wasCutOff });
 }
 
-/** No replay reads the message of a try that another has followed, and a step that polls would fill the journal with them. */
+/** Drops the failure message of the previous try. No replay reads it, and a step that polls would fill the journal with such messages. */
 function forgetEarlierFailure({ journals }: State, { jobKey, kind, name, occurrence, order }: Entry): void {
   const journal = journals.of(jobKey);
   const key = journal.edition > 0 && order > 0 ? journal.keyOf({ kind, name, occurrence: occurrence - 1 }) : undefined;
@@ -46,7 +52,7 @@ function forgetEarlierFailure({ journals }: State, { jobKey, kind, name, occurre
   if (key !== undefined && earlier?.isFailed) journals.entries.put(key, { value: { ...earlier, failureMessage: '' } });
 }
 
-/** Applies RUN INHERITED. The messages keep their keys, and so their order. */
+/** Applies RUN INHERITED: gives the unread messages of a completed run to its successor. They keep their keys, and so their order. */
 export function inheritMailbox({ elements, jobs, journals }: State, { key: processInstanceKey, value: run }: RecordOf<'RUN'>): void {
   elements.require(run.processInstanceKey);
   const owner = { processInstanceKey, jobKey: run.jobKey, elementInstanceKey: jobs.get(run.jobKey)?.value.elementInstanceKey ?? NO_KEY };

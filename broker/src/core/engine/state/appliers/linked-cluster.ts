@@ -1,10 +1,13 @@
-/** Appliers of LINKED_CLUSTER and FLEET_DELIVERY. */
+/**
+ * Appliers of LINKED_CLUSTER, what a partition knows of each other cluster of its fleet, and of FLEET_DELIVERY, the signals, messages and
+ * starts that are on their way to one.
+ */
 import { countAttempt } from '../resending.ts';
 import type { Appliers } from './applier.ts';
 
 export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {
   CHANGED: (state, { value }) => state.linkedClusters.table.put(value.clusterId, { value }),
-  // Another cluster with this id may count its keys from the beginning.
+  // A new cluster may get this id and count its keys from the beginning, so the keys that were seen are forgotten.
   FORGOTTEN(state, { value: { clusterId, keepsReceived } }) {
     state.linkedClusters.table.delete(clusterId);
     state.settledSubscriptions.forgetCluster(clusterId);

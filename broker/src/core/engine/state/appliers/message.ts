@@ -37,7 +37,7 @@ export const messageSubscriptionEvents: Appliers<'MESSAGE_SUBSCRIPTION'> = {
   },
   // The record has no key, as in Zeebe 8.6: the element and the message tell which one it is.
   REJECTED(state, { value }) {
-    // A job that has taken it must not get it again.
+    // A shared message stays marked as given to the process, so that a job which has taken it does not get it again.
     if (!value.isShared) state.messages.uncorrelate(value.messageKey, value.bpmnProcessId);
     const key = state.messageSubscriptions.keyOf(value);
     const isOffered = key !== undefined && state.messageSubscriptions.get(key)?.value.messageKey === value.messageKey;
@@ -52,7 +52,7 @@ export const messageSubscriptionEvents: Appliers<'MESSAGE_SUBSCRIPTION'> = {
 
 function closeSubscription(state: State, key: number, value: Value<'MESSAGE_SUBSCRIPTION'>): void {
   state.messageSubscriptions.table.delete(key);
-  // Elements ask the former partition for no new ones, so the end of the old ones must say what is settled.
+  // After a change of the routing, no new requests come by way of the former partition. So only closings can advance what is settled.
   if (value.askedPartitionId > 0) state.settledSubscriptions.settleBefore(value);
   state.settledSubscriptions.add(value);
 }
@@ -86,8 +86,8 @@ function requestOf(state: State, record: ProcessSubscriptionRecord, next: 'CREAT
 }
 
 /**
- * Appliers of MESSAGE_START_EVENT_SUBSCRIPTION. The lock lasts as long as the instance: the end of
- * the instance removes it.
+ * Appliers of MESSAGE_START_EVENT_SUBSCRIPTION. A start with a correlation key takes a lock, which keeps out a second instance with that
+ * key until this one ends.
  */
 export const messageStartEventSubscriptionEvents: Appliers<'MESSAGE_START_EVENT_SUBSCRIPTION'> = {
   CREATED: (state, record) => state.messageStarts.table.put(record.key, { value: record.value }),

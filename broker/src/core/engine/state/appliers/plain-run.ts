@@ -1,11 +1,14 @@
-/** Appliers of PLAIN_RUN. Each has the effect of the events that it stands for. */
+/**
+ * Appliers of PLAIN_RUN. A plain run is the compact form of an enqueued job: one job row, without rows for its process instance and
+ * variables. Each of its two events has the effect of the many ordinary events that it replaces.
+ */
 import { expandRecord } from '../../../protocol/expand-record.ts';
 import type { AnyRecord } from '../../../protocol/record.ts';
 import type { State } from '../state.ts';
 import type { Appliers } from './applier.ts';
 import { instanceCreated, instanceEnded } from './process-instance.ts';
 
-/** `apply` applies any event. */
+/** `apply` applies an ordinary event. It is needed when the run has been expanded to ordinary rows since its start. */
 export function plainRunEvents(apply: (state: State, record: AnyRecord) => void): Appliers<'PLAIN_RUN'> {
   return {
     STARTED(state, { key, timestampMs, value: { job, creation, input, inputCount } }) {

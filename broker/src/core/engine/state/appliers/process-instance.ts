@@ -86,7 +86,9 @@ function newRow(state: State, record: Record): ElementInstanceRow {
   return row;
 }
 
-/** 0 for a run that nothing has called, whose job has its start. */
+/**
+ * The start time that decides which early messages an instance gets. 0 for an enqueued job that nothing has called: its job has the time.
+ */
 function startOfProcess(state: State, { value, timestampMs }: Record): number {
   const calling = state.elements.get(value.parentElementInstanceKey);
   if (calling !== undefined) return inheritedStart(startOf(state, calling));
@@ -146,8 +148,8 @@ export function instanceEnded(state: State, key: number, atMs: number, isTermina
 }
 
 /**
- * What the end of a process leaves to its caller, and that of a wide loop's child to its body; a
- * terminate end event closes its scope to everything else.
+ * The effects of a completion: a process leaves its variables to its call activity, the child of a large loop leaves its output to the
+ * loop's body, and a terminate end event interrupts its scope.
  */
 function completed(state: State, record: Record): void {
   const { value, key } = record;
@@ -173,10 +175,7 @@ function completed(state: State, record: Record): void {
   }
 }
 
-/**
- * What a process instance left to be undone ends with it, whether or not every single piece was
- * told.
- */
+/** Deletes the compensation subscriptions of a process instance that ends, including any that have had no DELETED event. */
 function forgetCompensations(state: State, record: Record): void {
   if (record.value.flowScopeKey >= 0) return;
   for (const key of state.compensations.ofInstance(record.value.processInstanceKey)) state.compensations.table.delete(key);
@@ -205,6 +204,6 @@ export const variableEvents: Appliers<'VARIABLE'> = {
 
 function putVariable(state: State, record: RecordOf<'VARIABLE'>): void {
   state.variables.put(variableRowOf(record.key, record.value));
-  // Nothing is written into the scope of a loop before its collection holds all outputs.
+  // Any write into a loop's scope follows the write of its pending outputs into the collection, so their rows can go.
   state.loopOutputs.removeBody(record.value.scopeKey);
 }

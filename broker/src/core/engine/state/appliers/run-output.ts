@@ -1,4 +1,9 @@
-/** Appliers of RUN_OUTPUT, and of the progress that readers get with it. */
+/**
+ * Appliers of RUN_OUTPUT, the stream of items that handlers emit, and of the progress that its readers get with it.
+ *
+ * Each process instance with output has a head row. That lists the writers, the leases that have emitted, and the parts, each of which is
+ * the output of one try of a step. A discard is an item that tells readers to drop a part.
+ */
 
 import { isJobDefinition } from '../../../protocol/job-definition.ts';
 import type { Value } from '../../../protocol/value-types.ts';
@@ -9,7 +14,7 @@ import { itemBytes } from '../outputs.ts';
 import type { State } from '../state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
-/** The last outputs of the names that an instance keeps. Past it, the name goes that has been silent for the longest time. */
+/** Limits for the latest item of each output name that a head keeps. Above them, the name that has been silent longest is dropped. */
 const LATEST = { namesMax: 100, bytesMax: 128 * 1024 };
 
 export const runOutputEvents: Appliers<'RUN_OUTPUT'> = {
@@ -52,7 +57,10 @@ export const jobProgressEvents: Appliers<'JOB_PROGRESS'> = {
   },
 };
 
-/** The items as they are kept, with what they change in the head. `isCopy`: a retry brings them along, and a discard marks a gap. */
+/**
+ * The items as they are stored, with the changes of the head. `isCopy`: they are the output of a failed run, copied for its retry, in which
+ * a discard only stands for an item that was left out.
+ */
 function stored(
   state: State,
   head: OutputHead,
@@ -68,7 +76,7 @@ function stored(
   return { items: outputs, last: items.length - outputs.length, parts, lastPart, continuedBy: lastPart > 0 ? jobKey : -1 };
 }
 
-/** A worker that has got its job once more goes on with the new token, and its offset says so. */
+/** The writer that these items continue. A worker that has got its job again goes on under a new lease token, which its offset shows. */
 export function writerOf(
   { writers }: OutputHead,
   jobKey: number,
@@ -78,7 +86,7 @@ export function writerOf(
   return writers.find((writer) => writer.jobKey === jobKey && (writer.leaseToken === leaseToken || goesOn(writer.count)));
 }
 
-/** Those that can still emit. */
+/** The writers whose lease is still valid. */
 export function presentWriters({ jobs }: State, { writers }: OutputHead): OutputHead['writers'] {
   return writers.filter(({ jobKey, leaseToken }) => jobs.get(jobKey)?.value.leaseToken === leaseToken);
 }

@@ -1,4 +1,4 @@
-/** Appliers of SCHEDULE. */
+/** Appliers of SCHEDULE. CHANGED stores the settings and the progress of a schedule, ADVANCED only the progress. */
 import { type Appliers, noStateChange } from './applier.ts';
 
 export const scheduleEvents: Appliers<'SCHEDULE'> = {

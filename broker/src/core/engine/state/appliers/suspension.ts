@@ -1,4 +1,4 @@
-/** Appliers of suspensions and of deferred commands. */
+/** Appliers of suspensions and of deferred commands (HELD_COMMAND): what has reached a suspended instance, and waits for its resume. */
 import type { Value } from '../../../protocol/value-types.ts';
 import type { State } from '../state.ts';
 import { suspensionId } from '../suspensions.ts';

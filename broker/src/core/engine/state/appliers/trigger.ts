@@ -1,7 +1,4 @@
-/**
- * Appliers of what makes events go on, other than messages: timers, signals, conditions and
- * compensation.
- */
+/** Appliers of the triggers of BPMN events other than messages: timers, signals, conditions and compensation. */
 import type { RecordOf } from '../../../protocol/record.ts';
 import { countAttempt } from '../resending.ts';
 import type { State } from '../state.ts';
