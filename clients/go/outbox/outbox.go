@@ -79,6 +79,10 @@ func (o Outbox) WithEdition(year int) Outbox {
 // Enqueue writes a job. Its ID is by default that of the row, its Delay counts from this call, and KeepID is at least 10 minutes.
 // It can have no Debounce.
 func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (id string, err error) {
+	// In a row, no choice means an incident, which is the default in a sequence.
+	if request.Sequence == "" {
+		request.Options.OnExhausted = cmp.Or(request.Options.OnExhausted, millrace.ExhaustedFail)
+	}
 	if err := checkJob(&request); err != nil {
 		return "", err
 	}

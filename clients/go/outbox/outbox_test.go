@@ -117,10 +117,10 @@ func TestARowSaysWhatFollowsTheLastAttempt(t *testing.T) {
 		}
 	}
 	write(outbox.SQL(tx), 0)
-	write(outbox.SQL(tx).WithEdition(2027), millrace.ExhaustedFail)
+	write(outbox.SQL(tx).WithEdition(2027), 0)
 	write(outbox.SQL(tx), millrace.ExhaustedIncident)
-	want := []any{`{"edition":2027}`, `{"onExhausted":"fail","edition":2027}`, `{"onExhausted":"incident","edition":2027}`}
-	if !slices.Equal(tx.options, want) {
+	fails := `{"onExhausted":"fail","edition":2027}`
+	if want := []any{fails, fails, `{"edition":2027}`}; !slices.Equal(tx.options, want) {
 		t.Errorf("expected %v, but got %v", want, tx.options)
 	}
 }

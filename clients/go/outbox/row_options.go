@@ -52,11 +52,8 @@ func jobOptions(request *millrace.EnqueueRequest) rowOptions {
 		KeepCompletedMs: millis.Optional(job.KeepCompleted), KeepFailedMs: millis.Optional(job.KeepFailed), AtMs: max(0, request.At.UnixMilli()),
 		Tags: request.Tags.Values(), Sequence: request.Sequence, Queue: request.Queue, Format: format.Current,
 	}
-	switch job.OnExhausted {
-	case millrace.ExhaustedFail:
+	if job.OnExhausted == millrace.ExhaustedFail {
 		options.OnExhausted = "fail"
-	case millrace.ExhaustedIncident:
-		options.OnExhausted = "incident"
 	}
 	if request.IfExists != millrace.IfExistsKeep {
 		options.IfExists = request.IfExists
@@ -67,7 +64,7 @@ func jobOptions(request *millrace.EnqueueRequest) rowOptions {
 func checkJob(request *millrace.EnqueueRequest) error {
 	job, tags, room := request.Options, request.Tags.Values(), tagsMax
 	overridesID := slices.Contains(overrides, request.IfExists)
-	if overridesID || job.OnExhausted != millrace.ExhaustedIncident || request.Sequence != "" {
+	if overridesID || job.OnExhausted == millrace.ExhaustedFail || request.Sequence != "" {
 		// No id tells a repeat, so the relay adds a tag.
 		room--
 	}

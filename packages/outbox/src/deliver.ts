@@ -8,7 +8,7 @@
 import { type Client, type EnqueueOptions, MillraceError } from '@millrace/client';
 import { exponentialBackoffMs, FORMAT_OF_JOB } from '@millrace/client/internal';
 import { hasStartedInstance, InDoubt, MARGIN_MS, tagOf } from './earlier-tries.ts';
-import { checkedOptions, isKnownByTag, KEEP_MS_DEFAULT, onExhaustedOf, type RowOptions } from './row-options.ts';
+import { checkedOptions, isKnownByTag, KEEP_MS_DEFAULT, type RowOptions } from './row-options.ts';
 import { RowVariables } from './row-variables.ts';
 import type { Failure, Row } from './table.ts';
 import { hasStartedRun } from './tag-search.ts';
@@ -108,7 +108,8 @@ function jobOptionsOf(row: Row, options: RowOptions): EnqueueOptions {
     attempts,
     priority,
     backoff: { from: options.backoffFromMs, to: options.backoffToMs },
-    onExhausted: onExhaustedOf(options),
+    // Writers name 'fail'. A row without the option has always meant an incident.
+    onExhausted: options.onExhausted ?? 'incident',
     keep: { completed: options.keepCompletedMs, failed: options.keepFailedMs },
     ifExists,
     queue,

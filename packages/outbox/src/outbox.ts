@@ -185,7 +185,7 @@ function runOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
   // The default `ifExists` of a job definition applies only to jobs that have an id.
   const ifExists = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
   return {
-    onExhausted: own.onExhausted ?? defaults.onExhausted,
+    onExhausted: own.onExhausted ?? defaults.onExhausted ?? (own.sequence === undefined ? 'fail' : 'incident'),
     // Leave the default out: the relay sends rows that have this option one at a time for each id.
     ifExists: ifExists === 'keep' ? undefined : ifExists,
     ...keptTimesOf(own.keep ?? {}, defaults.keep ?? {}),

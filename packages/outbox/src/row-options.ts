@@ -107,20 +107,11 @@ export function checkLengths(kind: string, name: string, { id, businessId }: Row
 }
 
 /**
- * What happens after the job's last attempt. Undefined leaves it to the broker's default or to the worker's job definition. A row of the
- * old format 0 raises an incident by default.
- */
-export function onExhaustedOf({ onExhausted, edition }: RowOptions): RowOptions['onExhausted'] {
-  return onExhausted ?? (edition === undefined ? 'incident' : undefined);
-}
-
-/**
  * Whether the job's id cannot reveal a repeat, so that the relay must tag the run in order to find it. A failed run frees its id,
  * `ifExists` overrides the check of the id, and a run in a sequence need not have an id.
  */
-export function isKnownByTag(options: RowOptions): boolean {
-  const { ifExists = 'keep', sequence } = options;
-  return onExhaustedOf(options) !== 'incident' || ifExists !== 'keep' || sequence !== undefined;
+export function isKnownByTag({ onExhausted, ifExists = 'keep', sequence }: RowOptions): boolean {
+  return onExhausted === 'fail' || ifExists !== 'keep' || sequence !== undefined;
 }
 
 function checkRun(options: RowOptions): void {

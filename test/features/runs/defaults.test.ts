@@ -97,7 +97,7 @@ test('the jobs that a handler starts have the same defaults', async () => {
   expect([await endOf(await onlyRunOf('apart')), await endOf(await onlyRunOf('watched'))]).toEqual(['failed', 'incident']);
 });
 
-test('an outbox row fails after its last attempt, unless it asks for an incident or has format 0', async () => {
+test('an outbox row fails after its last attempt, and one that was written without that option has an incident', async () => {
   const { client, endOf, onlyRunOf } = await start();
   const written = async (job: typeof bad, tag: string): Promise<string> => {
     let options = '';
@@ -111,7 +111,7 @@ test('an outbox row fails after its last attempt, unless it asks for an incident
   for (const [id, options, end] of [
     ['new', await written(bad, 'new'), 'failed'],
     ['explicit', await written(watched, 'explicit'), 'incident'],
-    ['implicit', '{"attempts":1,"tags":["implicit"],"edition":2027}', 'failed'],
+    ['implicit', '{"attempts":1,"tags":["implicit"],"edition":2027}', 'incident'],
     ['old', '{"attempts":1,"tags":["old"]}', 'incident'],
   ] as const) {
     const row = { id, kind: 'job', name: 'bad', variables: '{}', options, age_ms: 0, unsure_ms: null, tries: 1 };

@@ -127,7 +127,10 @@ class Outbox[R]:
             backoffToMs=last,
             delayMs=optional_ms("delay", as_delay(one.delay)),
             keepMs=optional_ms("keep_id", one.keep_id),
-            onExhausted=one.on_exhausted,
+            # In a row, no `onExhausted` means an incident, which is the default in a sequence.
+            onExhausted="fail"
+            if one.on_exhausted == "fail" or (one.on_exhausted is None and sequence is None)
+            else None,
             ifExists=None if rule == "keep" else rule,
             edition=FORMAT,
             keepCompletedMs=optional_ms("keep_completed", one.keep_completed),

@@ -10,12 +10,7 @@ from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
 from millrace._outbox.history import MARGIN_MS, InDoubtError, has_started_instance, tag_of
 from millrace._outbox.row_variables import encoded_variables
-from millrace._outbox.table import (
-    KEEP_MS_DEFAULT,
-    checked_options,
-    is_known_by_tag,
-    on_exhausted_of,
-)
+from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options, is_known_by_tag
 from millrace._outbox.tag_search import has_started_run
 from millrace.errors import MillraceError
 from millrace.jobs import LASTING_PART
@@ -153,8 +148,7 @@ async def _command_of(
             backoff_to_ms=options.get("backoffToMs"),
             keep_completed_ms=options.get("keepCompletedMs"),
             keep_failed_ms=options.get("keepFailedMs"),
-            fail_when_exhausted=on_exhausted_of(options) != "incident",
-            end_is_default=on_exhausted_of(options) is None,
+            fail_when_exhausted=options.get("onExhausted") == "fail",
             edition=options.get("edition"),
         ),
     )

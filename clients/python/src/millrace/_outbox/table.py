@@ -71,16 +71,10 @@ def checked_options(kind: str, options: object) -> dict[str, Any]:
     return options
 
 
-def on_exhausted_of(options: dict[str, Any]) -> str | None:
-    """Return None for the default, which a row of format 0 does not have."""
-    end: str | None = options.get("onExhausted", None if "edition" in options else "incident")
-    return end
-
-
 def is_known_by_tag(options: dict[str, Any]) -> bool:
     """Return whether no id tells a repeat: it is freed, overridden, or optional in a sequence."""
     overrides: bool = options.get("ifExists", "keep") != "keep"
-    return overrides or on_exhausted_of(options) != "incident" or "sequence" in options
+    return overrides or options.get("onExhausted") == "fail" or "sequence" in options
 
 
 def check_run(options: dict[str, Any], own_tags: int = 0) -> None:

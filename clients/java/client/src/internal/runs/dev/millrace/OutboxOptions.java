@@ -37,6 +37,8 @@ final class OutboxOptions {
     var options = wire.getOptions();
     checkRanges(wire);
     checkRun(wire);
+    // In a row, no "onExhausted" means an incident, which is the default in a sequence.
+    var keepsOrder = options.getEndIsDefault() && wire.hasSequence();
     return new OutboxOptions(tenantId)
         .text("id", wire.getId())
         .keep(wire.hasKeepIdMs(), wire.getKeepIdMs())
@@ -45,10 +47,7 @@ final class OutboxOptions {
         .time("backoffFromMs", options.hasBackoffFromMs(), options.getBackoffFromMs())
         .time("backoffToMs", options.hasBackoffToMs(), options.getBackoffToMs())
         .time("delayMs", wire.getDelayMs() != 0, wire.getDelayMs())
-        .put(
-            "onExhausted",
-            options.hasFailWhenExhausted() && !options.getEndIsDefault(),
-            options.getFailWhenExhausted() ? "fail" : "incident")
+        .put("onExhausted", options.getFailWhenExhausted() && !keepsOrder, "fail")
         .time("keepCompletedMs", options.hasKeepCompletedMs(), options.getKeepCompletedMs())
         .time("keepFailedMs", options.hasKeepFailedMs(), options.getKeepFailedMs())
         .put(
