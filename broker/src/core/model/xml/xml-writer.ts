@@ -42,7 +42,8 @@ function prefixesOf(root: XmlElement): ReadonlyMap<string, string> {
 function written(element: XmlElement, prefixes: ReadonlyMap<string, string>, declarations: string, indent: string): string {
   const name = qualified(element.namespace, element.name, prefixes);
   const attributes = [...element.attributes].map(
-    ([key, value]) => ` ${attributeName(key, prefixes)}="${escaped(typed(element, key, value, prefixes))}"`,
+    // XML readers turn a literal line break in an attribute into a space.
+    ([key, value]) => ` ${attributeName(key, prefixes)}="${escaped(typed(element, key, value, prefixes)).replaceAll('\n', '&#10;')}"`,
   );
   const start = `${indent}<${name}${declarations}${attributes.join('')}`;
   const text = element.children.length > 0 ? element.text.trim() : element.text;
@@ -71,5 +72,5 @@ function escaped(text: string): string {
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;')
     .replaceAll('"', '&#34;')
-    .replace(/[\t\n\r]/g, (character) => (character === '\n' ? '\n' : `&#${character.charCodeAt(0)};`));
+    .replace(/[\t\r]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
