@@ -28,8 +28,8 @@ export function keptChildName({ name, occurrence }: Call, place?: ChildPlace): s
 }
 
 export function callOfKeptChild(markName: string): Call {
-  const [occurrence, _place, ...enumValues] = markName.split(' ');
-  return { name: enumValues.join(' '), occurrence: Number(occurrence) };
+  const [occurrence, _place, ...words] = markName.split(' ');
+  return { name: words.join(' '), occurrence: Number(occurrence) };
 }
 
 /**

@@ -92,7 +92,7 @@ const POSIX_SETS: Readonly<Record<string, CharacterSet>> = {
  * property.
  */
 export function propertySet(name: string): CharacterSet | undefined {
-  const posix = POSIX_SETS[name];
+  const posix = Object.hasOwn(POSIX_SETS, name) ? POSIX_SETS[name] : undefined;
   if (posix !== undefined) return posix;
   if (!/^[A-Za-z_=]+$/.test(name)) return undefined;
   if (name.startsWith('Is')) return unicode(name.slice(2)) ?? unicode(`Script=${name.slice(2)}`);

@@ -100,6 +100,7 @@ describe('what Java has beyond the host', () => {
     '(?<n>a)(?<n>b)',
     '\\k<x>',
     '\\p{Nope}',
+    '\\p{constructor}',
     '(?z)',
     'a{1001}',
   ])('%s is not valid', (text) => {
