@@ -1,5 +1,6 @@
 /**
- * Models that ask for what was deployed with them: their files must have come in one deployment.
+ * Handles the binding type `deployment`, with which an element uses the version of a process, decision, form or file that was deployed
+ * together with its own process. Such files must get their new versions in the same deployment.
  */
 import type { Binding, ExecutableElement, ModelText } from '../../../model/executable.ts';
 import type { Processing } from '../../processing/processing.ts';
@@ -13,9 +14,8 @@ interface Reference {
 }
 
 /**
- * Whether files that are all unchanged are to be new versions nevertheless: one of them is bound to
- * what comes with it, and their latest versions came in several deployments. The incident of such a
- * binding asks for this.
+ * Whether unchanged files must get new versions all the same: a process has a `deployment` binding, but the latest versions of the files
+ * came in different deployments. Deploying them together is how a user resolves the incident of such a binding.
  */
 export function needsSameDeployment(p: Processing, { processes, graphs, forms, files }: FoundResources, tenantId: string): boolean {
   if (!processes.some(({ process }) => [...process.elements.values()].some((element) => boundOf(element).length > 0))) return false;
@@ -30,8 +30,8 @@ export function needsSameDeployment(p: Processing, { processes, graphs, forms, f
 }
 
 /**
- * Splits a deployment into the smallest groups that can get new versions apart from each other. A file is in one group, and so
- * is a process with all that it binds to the deployment. An id that is an expression can name any file of its kind.
+ * Splits a deployment into the smallest groups that can get new versions independently. All definitions of one file are in one group, and
+ * so is a process with everything that it binds by `deployment`. An id that is an expression can name any file of its kind.
  */
 export function boundGroups(found: FoundResources): readonly FoundResources[] {
   const { processes, graphs, forms, files } = found;
@@ -72,7 +72,7 @@ export function boundGroups(found: FoundResources): readonly FoundResources[] {
 
 type Part = 'processes' | 'graphs' | 'forms' | 'files';
 
-/** What an element binds to the deployment. */
+/** The references of an element that have the binding type `deployment`. */
 function boundOf({ calledElement: called, calledDecision: decision, userTask, job }: ExecutableElement): readonly Reference[] {
   const references: Reference[] = (job?.linkedResources ?? []).map(({ resourceId, binding }) => ({
     kind: 'file',

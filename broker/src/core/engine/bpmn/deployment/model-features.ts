@@ -1,4 +1,7 @@
-/** Finds what a deployment uses that a leader with an older build could not run. */
+/**
+ * Finds what a deployment uses that a leader with an older build could not run. That must wait until the cluster's feature level is raised,
+ * which happens when an upgrade is finalized.
+ */
 import { FUNCTION_LEVELS } from '../../../feel/builtins/registry.ts';
 import { decodeText } from '../../../protocol/decode-text.ts';
 import type { Feature, FeatureLevels } from '../../../protocol/levels.ts';
@@ -19,7 +22,7 @@ export function modelFeatureAbove(
     const feature = levels.above(level, { valueType: 'PROCESS_INSTANCE', intent: 'ELEMENT_ACTIVATING', value });
     if (feature !== undefined) return { name: `the element '${id}'`, level: feature.level };
   }
-  // Expressions are in many places of a model, so its text is searched. A call in a comment only has to wait for the level.
+  // Expressions are in many places of a model, so its text is searched. A false match, as in a comment, only delays the deployment.
   const texts = [...processes, ...graphs].map(({ resource }) => decodeText(resource.resource));
   for (const [name, first] of Object.entries(functionLevels)) {
     const call = new RegExp(`\\b${name.replaceAll(' ', '\\s+')}\\s*\\(`);

@@ -41,7 +41,7 @@ export interface FoundResources {
   readonly forms: readonly FoundFile[];
   readonly files: readonly FoundFile[];
   readonly problems: readonly string[];
-  /** What they ask for and will not get. */
+  /** Features that the files use and that the broker ignores. */
   readonly warnings: readonly Warning[];
 }
 

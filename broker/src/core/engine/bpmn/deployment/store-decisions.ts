@@ -78,12 +78,12 @@ export function newGraph(p: Processing, { resource, graph }: FoundGraph, tenantI
   return { graph: metadata, decisions };
 }
 
-/** Stores a graph that was decided, here or on the deployment partition. */
+/** Stores a graph whose key and version were assigned, here or by partition 1, which takes the deployments. */
 export function storeGraph(p: Processing, { isDuplicate: _, ...value }: GraphMetadata, deploymentKey: number, bytes: Uint8Array): void {
   p.emit('DECISION_REQUIREMENTS', 'CREATED', value.decisionRequirementsKey, { ...value, deploymentKey, resource: bytes });
 }
 
-/** Stores a decision that was decided. */
+/** Stores a decision whose key and version were assigned. */
 export function storeDecision(p: Processing, { isDuplicate: _, ...value }: DecisionMetadata): void {
   p.emit('DECISION', 'CREATED', value.decisionKey, value);
 }

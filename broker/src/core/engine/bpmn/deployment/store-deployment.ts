@@ -1,4 +1,7 @@
-/** Stores a deployment that was decided elsewhere: on the deployment partition, or by the home of the fleet. */
+/**
+ * Stores a deployment whose keys and versions were assigned elsewhere: by partition 1, which takes the deployments, or by the cluster that
+ * takes them for a fleet.
+ */
 import type { Value } from '../../../protocol/value-types.ts';
 import { digest } from '../../processing/digest.ts';
 import type { Processing } from '../../processing/processing.ts';
@@ -6,7 +9,7 @@ import { storeDecision, storeGraph } from './store-decisions.ts';
 import { storeForm, storeResource } from './store-files.ts';
 import { storeProcess } from './store-processes.ts';
 
-/** Stores all definitions with their keys and versions. `key` is that of the distribution. */
+/** Stores all definitions with their keys and versions. `key` is that of the distributed command. */
 export function storeDeployment(p: Processing, key: number, value: Value<'DEPLOYMENT'>): void {
   // Files are found by their digest, because two files of a deployment may have the same name.
   const byDigest = new Map(value.resources.map(({ resource }) => [digest(resource), resource]));

@@ -1,6 +1,6 @@
 /**
- * Stores what is deployed whole, without being run: forms, and files that jobs link to. Each gets a
- * new version, or keeps the latest one if nothing has changed.
+ * Stores the deployed files that the engine does not execute: forms, and files that jobs link to. Each gets a new version, or keeps the
+ * latest one if nothing has changed.
  */
 import type { Value } from '../../../protocol/value-types.ts';
 import { digest } from '../../processing/digest.ts';
@@ -23,10 +23,7 @@ export function latestVersion<V extends FileValue>(files: VersionedFiles<V>, { i
   return { ...metadata, isDuplicate: true };
 }
 
-/**
- * The next version as the deployment shows it, but for id and key, which each kind calls by a name
- * of its own.
- */
+/** The metadata of the next version, without id and key, whose field names differ between forms and files. */
 export function nextVersion<V extends FileValue>(
   p: Processing,
   files: VersionedFiles<V>,
@@ -55,7 +52,7 @@ export function newForm(p: Processing, found: FoundFile, tenantId: string, deplo
   return metadata;
 }
 
-/** Stores a form that was decided, here or on the deployment partition. */
+/** Stores a form whose key and version were assigned, here or by partition 1, which takes the deployments. */
 export function storeForm(p: Processing, { isDuplicate: _, ...value }: FormMetadata, bytes: Uint8Array): void {
   p.emit('FORM', 'CREATED', value.formKey, { ...value, resource: bytes });
 }
@@ -70,7 +67,7 @@ export function newResource(p: Processing, found: FoundFile, tenantId: string, d
   return metadata;
 }
 
-/** Stores a file that was decided, here or on the deployment partition. */
+/** Stores a file whose key and version were assigned, here or by partition 1. */
 export function storeResource(p: Processing, { isDuplicate: _, ...value }: ResourceMetadata, bytes: Uint8Array): void {
   p.emit('RESOURCE', 'CREATED', value.resourceKey, { ...value, resource: bytes });
 }

@@ -30,7 +30,7 @@ export function sameProcess(p: Processing, { process }: FoundProcess, tenantId: 
   return { ...metadata, isDuplicate: true };
 }
 
-/** PROCESS CREATED, and what it waits for to be started. */
+/** Creates the next version of a process, and opens the subscriptions of its start events. */
 export function newProcess(p: Processing, { resource, process }: FoundProcess, tenantId: string, deploymentKey: number): Metadata {
   const metadata: Metadata = {
     bpmnProcessId: process.id,
@@ -48,8 +48,8 @@ export function newProcess(p: Processing, { resource, process }: FoundProcess, t
 }
 
 /**
- * Stores a version that was decided, here or on the deployment partition; an older one than the
- * latest does not take over its subscriptions.
+ * Stores a version whose key was assigned, here or by partition 1, which takes the deployments. It takes over the start events from the
+ * previous version, unless a later version is stored already.
  */
 export function storeProcess(p: Processing, metadata: Metadata, bytes: Uint8Array): void {
   const { isDuplicate: _, ...value } = metadata;

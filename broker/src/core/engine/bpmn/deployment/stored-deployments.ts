@@ -1,4 +1,4 @@
-/** Makes deployments from what is stored, for partitions that are new and for the other clusters of a fleet. */
+/** Rebuilds deployments from the stored definitions, to send them to new partitions and to the other clusters of a fleet. */
 import { type Value, valueTypes } from '../../../protocol/value-types.ts';
 import { digest } from '../../processing/digest.ts';
 import type { State } from '../../state/state.ts';
@@ -31,8 +31,8 @@ export function definitionsDigest(state: State): string {
 }
 
 /**
- * The first deployment of which a definition in `keys` is left, from the place `start` on. `end` is the
- * place after its last definition. Undefined if nothing is left.
+ * The next deployment with a definition in `keys` that still exists, searching from the index `start`. `end` is the index after its last
+ * definition. Undefined if nothing is left.
  */
 export function nextDeployment(
   state: State,

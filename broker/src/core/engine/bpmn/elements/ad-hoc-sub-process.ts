@@ -73,7 +73,7 @@ export const adHocSubProcess: ElementBehavior<AdHocPlan> = {
       mergeVariables(context.p, context.instance, context.instance.flowScopeKey, documentOf([[outputCollection, row.value]]));
     return undefined;
   },
-  // The incident of a job that could not be created does not keep it from ending.
+  // An open incident, about a job that could not be created, must not keep the sub-process from ending.
   finishing: (context) => resolveIncidents(context.p, context.key),
 };
 

@@ -24,8 +24,8 @@ export interface ElementBehavior<Plan = unknown> {
   /** Which mappings apply: `zeebe:input` when it is activated, `zeebe:output` when it completes. */
   readonly mappings: 'both' | 'output' | 'none';
   /**
-   * Which subscriptions open: those of boundary events, also only if the element has a job; that of
-   * the event itself; or none.
+   * Which subscriptions open at activation. `boundary`: those of its boundary events. `boundary-of-job`: the same, but only if the element
+   * has a job. `self`: those of the event itself, or of the events behind an event-based gateway.
    */
   readonly subscribes: 'boundary' | 'boundary-of-job' | 'self' | 'none';
   /** Evaluates everything that can fail, before any subscription opens. */
@@ -43,7 +43,9 @@ export interface ElementBehavior<Plan = unknown> {
   activated(context: ElementContext, plan: Plan): Progress;
   /** Runs after ELEMENT_COMPLETING and before the output mappings. */
   completing?(context: ElementContext): Failure | undefined;
-  /** Whether the element passes on the variables of its trigger. Default: yes. */
+  /**
+   * Whether the element passes on the variables of its trigger, the stored result that completes it, as of a job or message. Default: yes.
+   */
   takesTrigger?(context: ElementContext): boolean;
   /** Runs after the output mappings and before the end listeners. */
   mapped?(context: ElementContext): Failure | undefined;

@@ -47,7 +47,7 @@ export const multiInstanceBody: ElementBehavior<LoopPlan> = {
     const empty = `[${items.map(() => 'null').join(',')}]`;
     if (outputCollection !== '') setVariable(context.p, context.instance, context.key, outputCollection, empty);
     if (items.length === 0) return 'complete';
-    // A list that is too long for a variable is computed again for each pass.
+    // An isolated loop keeps a copy of its list. If that is too long for a variable, the list is computed again for each child.
     if (shared !== undefined) setCollection(context.p, context.instance, context.key, itemsNameOf(loopOf(context)), items);
     if (loopOf(context).sequential) queueActivation(context.p, context.instance, context.element);
     else queueNextBatch(context);
@@ -75,7 +75,7 @@ export const multiInstanceBody: ElementBehavior<LoopPlan> = {
     if (row !== undefined) mergeVariables(p, instance, instance.flowScopeKey, documentOf([[outputCollection, row.value]]));
     return undefined;
   },
-  // A completion condition can end a loop that waits behind the incident of its size.
+  // A completion condition can end a loop that has an incident because the instance is too large. That incident ends with it.
   finishing: (context) => resolveIncidents(context.p, context.key),
 };
 
@@ -121,7 +121,8 @@ function enterVariables(body: ElementContext, child: ElementContext): Failure | 
   const items = itemsOf(body);
   if (isProblem(items)) return items;
   const { loopCounter } = child.instance;
-  // An isolated pass needs no local output, which would hide a variable of that name. Its item may be named like the counter.
+  // With `millrace:isolatePasses`, a child has its own copy of all it writes. So it needs no local output variable, which would hide an
+  // outer one of that name. The item is written last, because it may be named `loopCounter`.
   const isIsolated = loopOf(body).shared !== undefined;
   if (isIsolated) setVariable(p, child.instance, child.key, 'loopCounter', String(loopCounter));
   if (inputElement !== '') setVariable(p, child.instance, child.key, inputElement, toJson(items[loopCounter - 1] ?? null));

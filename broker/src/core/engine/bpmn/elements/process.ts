@@ -51,8 +51,8 @@ export const process: ElementBehavior = {
 };
 
 /**
- * Answers a caller that waits for the result, while the variables of the process still exist. The result is
- * remembered for a caller that may ask again: its request had an id, or it waits at a former leader.
+ * Answers a caller that waits for the result, while the variables of the process still exist. The result is also stored if the caller may
+ * ask again: its request had an id, or it began to wait at a former leader.
  */
 function answerResult(context: ElementContext): void {
   const { p, instance, key } = context;

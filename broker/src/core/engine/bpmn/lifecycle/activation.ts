@@ -45,7 +45,7 @@ export function activateElementCommand(p: Processing, command: RecordOf<'PROCESS
   return undefined;
 }
 
-/** Whether a flow has arrived at a joining gateway that was migrated since. The migration has tested its new gateway. */
+/** Whether a flow has arrived at a joining gateway that was migrated since. The migration has checked the new gateway itself. */
 function isStaleArrival(arrival: Value<'PROCESS_INSTANCE'>, scope: ElementInstanceRow): boolean {
   return arrival.processDefinitionKey !== scope.processDefinitionKey && JOINING_GATEWAYS.has(arrival.bpmnElementType);
 }

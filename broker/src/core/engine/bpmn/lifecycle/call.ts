@@ -18,8 +18,7 @@ export function callProcess(context: ElementContext, called: ProcessRow, busines
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = called.value;
   const passes = element.calledElement?.propagateAllParentVariables === true;
   const variables = passes ? visibleVariables(p, context.key) : [...p.state.variables.of(context.key).values()];
-  // A key is used up by its first event. Without variables that event is the activation, which
-  // creates the key.
+  // Only an event can use up a key. Without variables or a business id, the first event is the activation, which then creates the key.
   const key = variables.length === 0 && businessId === undefined ? -1 : p.nextKey();
   const child = {
     processInstanceKey: key,

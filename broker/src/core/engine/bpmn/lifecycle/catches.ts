@@ -22,7 +22,7 @@ export interface Catch {
 export function findErrorCatch(origin: ElementContext, code: string): Catch | undefined {
   for (const context of errorScopesOf(origin)) {
     const events = errorCatchesOf(context);
-    // With the extension, an event sub-process without a code comes before a boundary event with one, as an inner catch does in code.
+    // With `millrace:propagateErrors`, an event sub-process without a code comes before a boundary event with one, like an inner `catch`.
     const inner = events.filter(({ attachedTo, scope }) => attachedTo === undefined && scope?.propagatesErrors);
     const event = bestCatch(inner, 'error', code) ?? bestCatch(events, 'error', code);
     if (event !== undefined) return { context, event };

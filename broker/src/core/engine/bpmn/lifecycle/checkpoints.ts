@@ -1,4 +1,7 @@
-/** Checkpoints and the variables of a failure are local to the element of their job. They must not take its result. */
+/**
+ * A handler's checkpoints, and the variables sent with a failure, are local variables of the job's element. When the job completes, a local
+ * variable would capture the result's variable of the same name. This file prevents that.
+ */
 import { documentMembers } from '../../../protocol/document.ts';
 import type { ElementContext } from '../../processing/element-context.ts';
 import { localOutputOf } from '../../processing/loop-output.ts';
@@ -6,8 +9,9 @@ import { setVariable } from '../../processing/variables.ts';
 import { isInnerInstance } from './subscriptions.ts';
 
 /**
- * Prepares the scope of a job for its result, so that this goes where it would go without checkpoints. A merge passes a scope that
- * holds an equal value, so each checkpoint gets the value of the result. Locals that the model declares take the result, as in Zeebe.
+ * Prepares the scope of a job so that its result goes where it would go without checkpoints. The merge skips a scope that already holds an
+ * equal value, so each checkpoint variable is first set to the result's value. Local variables that the model declares still capture the
+ * result, as in Zeebe.
  */
 export function letResultPass(context: ElementContext, result: string): void {
   const { p, key, instance, element } = context;
@@ -21,7 +25,7 @@ export function letResultPass(context: ElementContext, result: string): void {
   const saved = [...locals.values()].filter(({ name, value }) => !isInput(name) && (name !== output || value !== 'null'));
   if (saved.length === 0) return;
   const names = new Set(saved.map(({ name }) => name));
-  // The output element begins as null. With the value of the result, it would let that out of its round.
+  // A loop's output element must capture the result, so it is reset to null. With an equal value, the result would pass it by.
   for (const { name, value } of documentMembers(result))
     if (names.has(name)) setVariable(p, instance, key, name, name === output ? 'null' : value);
 }

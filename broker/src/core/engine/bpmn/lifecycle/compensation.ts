@@ -33,8 +33,8 @@ export function openCompensation(context: ElementContext): void {
 }
 
 /**
- * Leaves what has completed in a terminated sub-process to the scope around it, unless that ends too and keeps nothing. The
- * handler of the sub-process itself never runs.
+ * For a terminated sub-process: keeps its completed activities compensable from the scope around it, unless that scope is ending too and
+ * keeps nothing. The handler of the sub-process itself never runs.
  */
 export function keepCompensation(context: ElementContext): void {
   const { p, key, instance } = context;

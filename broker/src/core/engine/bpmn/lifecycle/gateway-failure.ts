@@ -1,4 +1,4 @@
-/** Notes in the incident of a gateway what its conditions have read. The variables may have changed when somebody looks. */
+/** Records in the incident of a gateway which values its conditions have read, because the variables may change before somebody looks. */
 import { type Expression, readPaths, type Scope } from '../../../feel/expression.ts';
 import { toJson } from '../../../feel/json.ts';
 import { type FeelValue, isContext } from '../../../feel/value.ts';
@@ -7,7 +7,7 @@ import type { GatewayCondition } from '../../../protocol/values/incident.ts';
 import { type ElementContext, type Failure, failure } from '../../processing/element-context.ts';
 import { scopeOf } from '../../processing/expressions.ts';
 
-/** Conditions of one incident, and values of one condition. An open incident is in memory. */
+/** Most conditions of one incident, and most values of one condition. They are limited because open incidents take memory. */
 const CONDITIONS_MAX = 20;
 const VALUES_MAX = 10;
 /** Characters of an expression, and of a name or a value. */
@@ -50,7 +50,7 @@ export function gatewayFailure({ p, key, element }: ElementContext, broken?: Bro
   return { ...refused, conditions };
 }
 
-/** `texts`: those of earlier conditions, by name. A value can have megabytes. */
+/** The values that an expression reads, as short JSON texts. `texts` caches them by name, because a value can have megabytes. */
 function valuesOf(expression: Expression, scope: Scope, texts: Map<string, string>): GatewayCondition['values'] {
   const values = new Map<string, string>();
   for (const path of readPaths(expression)) {

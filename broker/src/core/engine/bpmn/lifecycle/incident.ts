@@ -15,7 +15,7 @@ export function raiseIncident(context: ElementContext, refused: Failure, jobKey 
   const { p, instance } = context;
   p.emit('INCIDENT', 'CREATED', p.nextKey(), {
     errorType: refused.errorType,
-    // The engine's own messages quote expressions such as `token = a`, which must stay readable.
+    // Only a worker's error is redacted. The engine's own messages quote expressions such as `token = a`, which must stay readable.
     errorMessage: jobKey < 0 ? refused.problem : p.redacted(refused.problem),
     bpmnProcessId: instance.bpmnProcessId,
     processDefinitionKey: instance.processDefinitionKey,

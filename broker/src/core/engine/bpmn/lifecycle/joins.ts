@@ -20,7 +20,7 @@ export function recheckJoins(p: Processing, scope: ElementInstanceRow): void {
 
 function activateReady(p: Processing, scope: ElementInstanceRow, process: ExecutableProcess): void {
   const [joins, targets] = [inclusiveJoinsOf(process), p.state.elements.flowTargets(scope.key)];
-  // A wide fork makes either list long.
+  // A wide fork can make either list long, so the shorter one is searched.
   const candidates = targets.size < joins.length ? elementsOf(process, targets.keys()).filter(isInclusiveJoin) : joins;
   const ready = candidates.filter((join) => isInclusiveJoinReady(p, scope, join));
   for (const join of ready.length > 1 ? byFirstArrival(p, scope, ready) : ready)
@@ -40,7 +40,7 @@ function isInclusiveJoin({ type, incoming }: ExecutableElement): boolean {
   return type === 'INCLUSIVE_GATEWAY' && incoming.length > 1;
 }
 
-/** The results so far. They live as long as their process. */
+/** A cache of the inclusive joins of each process model. */
 const inclusiveJoins = new WeakMap<ExecutableProcess, readonly ExecutableElement[]>();
 
 function inclusiveJoinsOf(process: ExecutableProcess): readonly ExecutableElement[] {
@@ -59,7 +59,7 @@ function haveAllArrived(join: ExecutableElement, arrived: ReadonlySet<string>): 
 /** With more children, an inclusive join remembers the one that it waits for. */
 const SEARCHED_CHILDREN_MAX = 16;
 
-/** By scope and join: that child. It is searched first, which saves time and changes no result. */
+/** By scope and join: the child that blocked the join last time. It is checked first, which saves time and changes no result. */
 const awaitedChildren = new WeakMap<ElementInstanceRow, Map<ExecutableElement, number>>();
 
 /** An inclusive join is ready when a flow has arrived, and no token of the scope can reach a missing one any more. */
@@ -73,7 +73,7 @@ function isInclusiveJoinReady(p: Processing, scope: ElementInstanceRow, join: Ex
   return true;
 }
 
-/** The active elements of a scope, and those to which a flow was taken. The search ends at the one that `join` waits for. */
+/** The active elements of a scope, and those to which a flow was taken. The caller stops at the first one that `join` waits for. */
 function* elementsWithToken(p: Processing, scope: ElementInstanceRow, join: ExecutableElement): Generator<ExecutableElement> {
   const { elements } = p.models.process(scope.processDefinitionKey);
   for (const childKey of childrenFor(p, scope, join)) {

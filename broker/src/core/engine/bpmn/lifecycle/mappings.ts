@@ -91,7 +91,9 @@ function evaluateMappings(
     : failure('IO_MAPPING_ERROR', `Expected targets of at most ${JSON_LENGTH_MAX} characters together, but they have more`);
 }
 
-/** The envelope that a target with dots would write into. */
+/**
+ * The envelope, a value that a payload codec has encrypted or offloaded, into which a target with dots would write. That is not possible.
+ */
 function envelopeAround(base: FeelValue | undefined, path: readonly string[]): Envelope | undefined {
   let value = base;
   for (const name of path) {
@@ -101,7 +103,7 @@ function envelopeAround(base: FeelValue | undefined, path: readonly string[]): E
   return undefined;
 }
 
-/** A name means the variable of the process, also if an earlier input has that name. */
+/** The value for a mapping that names a variable. An existing variable wins over the result of an earlier mapping with that name. */
 function variableOf(p: Processing, name: string, scopeKey: number, earlier: ReadonlyMap<string, FeelValue>): FeelValue | undefined {
   const value = scopeOf(p, scopeKey).lookup(name);
   return value === undefined ? earlier.get(name) : value;

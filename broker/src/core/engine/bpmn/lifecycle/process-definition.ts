@@ -50,7 +50,9 @@ export function openStartSubscriptions(p: Processing, processDefinitionKey: numb
   return undefined;
 }
 
-/** Closes the start events of a definition. Returns its timers, if they run on this partition. */
+/**
+ * Closes the start events of a definition. Returns its timers if they run here: on partition 1 and, in a fleet, only in the home cluster.
+ */
 export function closeStartSubscriptions(p: Processing, processDefinitionKey: number): readonly StartTimer[] {
   const timers = startsOnce(p) && isHome(p) ? startTimersOf(p, processDefinitionKey) : [];
   for (const key of p.state.timers.ofProcess(processDefinitionKey)) {
@@ -137,7 +139,10 @@ export function openTimer(
   return undefined;
 }
 
-/** Opens a timer start event where its former one has stopped. Otherwise daily deployments would keep a daily timer from firing. */
+/**
+ * Opens a timer start event at the due date of the previous version's timer. Otherwise daily deployments would keep a daily timer from
+ * firing.
+ */
 export function continueTimer(p: Processing, definition: ProcessRow, event: ExecutableElement, { next }: StartTimer): Failure | undefined {
   // An expression can give a further date after the one that has fired.
   if (next === undefined)

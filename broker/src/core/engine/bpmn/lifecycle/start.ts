@@ -13,9 +13,8 @@ import { openScopeSubscriptions } from './subscriptions.ts';
 import { removeTrigger } from './trigger.ts';
 
 /**
- * Starts an instance at chosen elements. It activates the process and the scopes around each
- * element, and queues the elements. `created` runs before any of them begins. Gateways that join
- * flows are not queued, because they wait for none of their flows.
+ * Starts an instance at chosen elements. It activates the process and the scopes around each element, and queues the elements. `created`
+ * runs before any of them begins. A chosen joining gateway is entered directly, because a queued one would wait for its incoming flows.
  */
 export function startAtElements(
   p: Processing,

@@ -43,7 +43,7 @@ export function terminateElementCommand(p: Processing, command: RecordOf<'PROCES
 function terminateByKey(p: Processing, key: number): boolean {
   const context = contextOf(p, key);
   if (context === undefined) return false;
-  // Its caller has ended, or its schedule replaces it. CANCEL does not come this way.
+  // For a process whose caller has ended or whose schedule replaces it: an enqueued job may first have to undo its durable steps.
   if (context.instance.flowScopeKey < 0 && p.instanceEnd.defersTermination(p, key)) return true;
   if (context.instance.state !== 'TERMINATING') terminateElement(context);
   else if (p.state.elements.childCount(context.key) === 0 && context.instance.calledInstanceKey < 0 && context.instance.userTaskKey < 0)
@@ -93,10 +93,7 @@ export function queueChildTermination(scope: ElementContext): void {
   });
 }
 
-/**
- * Terminates the children of a scope that goes on with new ones. These stay, also when the
- * termination takes several steps.
- */
+/** Terminates the present children of a scope that goes on. Children that begin later stay, even if the termination takes several steps. */
 export function terminatePresentChildren(p: Processing, scopeKey: number): void {
   terminateChildren(p, scopeKey, [...p.state.elements.children(scopeKey)]);
 }
@@ -176,8 +173,7 @@ function isListening(context: ElementContext): boolean {
   const listener = context.instance.elementType === 'PROCESS' ? nextListener(context, 'cancel') : undefined;
   if (listener === undefined) return false;
   if (context.instance.jobKey >= 0) return true;
-  // Incidents of an earlier phase end here. One of this phase was resolved before the phase runs
-  // again.
+  // Incidents of an earlier phase end here. An incident of this phase has been resolved already, or the phase would not run again.
   resolveIncidents(context.p, context.key);
   const refused = createListenerJob(context, listener);
   if (refused !== undefined) raiseIncident(context, refused);

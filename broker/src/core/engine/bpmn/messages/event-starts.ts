@@ -1,7 +1,9 @@
 /**
- * Where the instance of a timer start event or a signal start event begins. Those events are in partition 1. It draws a cluster by
- * weight, and partition 1 of that cluster draws a partition. Each step is a FLEET_DELIVERY that asks first, so a start goes elsewhere
- * only while its receiver certainly does not have it.
+ * Spreads the instances that timer and signal start events begin over partitions and clusters. Those events fire on partition 1. In a
+ * fleet, that picks a cluster at random by weight, and partition 1 of that cluster picks a partition.
+ *
+ * Each hop is a FLEET_DELIVERY that first asks whether the receiver takes the start. So a start is redirected only while its receiver
+ * certainly does not have it, and no instance starts twice.
  */
 import { clustersAway } from '../../../protocol/key.ts';
 import { isOwnerOfRoutingKeys } from '../../../protocol/routing-key-owner.ts';
@@ -27,7 +29,7 @@ export function spreadStart(p: Processing, { value }: ProcessRow, startEventId: 
   startInFleet(p, { processDefinitionKey, tenantId, onlyProcessId, name: startEventId, variables, asked: [] });
 }
 
-/** For a start that its receiver has not taken. */
+/** Redirects a start whose receiver has declined it or has not answered. */
 export function startElsewhere(p: Processing, delivery: Delivery): void {
   if (clustersAway(delivery.partitionId) === 0) startHere(p, delivery);
   else startInFleet(p, delivery);
@@ -51,7 +53,9 @@ function drawCluster(p: Processing, asked: readonly number[]): number | undefine
   return usable.find(({ weight }) => (left -= weight) < 0)?.id;
 }
 
-/** A partition that has not acknowledged all distributed commands may lack a deployment or a suspension, or has no leader. */
+/**
+ * Picks a partition. One with unacknowledged commands from partition 1 is avoided: it may lack a deployment or a suspension, or a leader.
+ */
 export function startInCluster(p: Processing, start: Start): void {
   const count = Math.min(p.routing.partitionCount, p.state.removal.open?.partitionCount ?? Number.POSITIVE_INFINITY);
   const maySpread = count > 1 && p.state.ownsDefinitions;
@@ -64,7 +68,7 @@ function ask(p: Processing, partitionId: number, { processDefinitionKey, tenantI
   queueDelivery(p, partitionId, { kind: 'START', isAsking: true, processDefinitionKey, tenantId, onlyProcessId, name, variables, asked });
 }
 
-/** Whether this partition invites a start. */
+/** Whether this partition accepts a start that it is asked about. */
 export function takesStart(p: Processing, { processDefinitionKey, revision }: Delivery): boolean {
   const isCurrent = p.state.definitions.get(processDefinitionKey)?.state === 'ACTIVE' && revision <= (p.state.fleet.value?.revision ?? 0);
   return isCurrent && !p.state.timeline.isPaused && refuseCreate(p) === undefined;

@@ -1,6 +1,11 @@
 /**
- * Messages on the partition of their correlation key. They are offered to waiting elements and to
- * start events, whichever came first. Elements publish messages here, too.
+ * Correlates messages, on the partition that their correlation key is hashed to: with waiting elements and with start events, whether the
+ * message or the subscription came first. Also publishes the messages that elements throw.
+ *
+ * The partition of a message offers it to a subscription, and the partition of the waiting element takes or rejects it. A start lock keeps
+ * messages from starting a second instance of a process while one runs with the same correlation key. In a fleet, that lock may be in
+ * another cluster, to which the message is then handed over. An early message has no time to live, but still waits for the instances that
+ * were running when it was published.
  */
 
 import { counterOfKey, wireKey } from '../../../protocol/key.ts';
@@ -83,8 +88,8 @@ function handOver(p: Processing, messageKey: number, message: Value<'MESSAGE'>, 
 }
 
 /**
- * An element has refused a message, because its instance ends. That instance may have had the start lock in another
- * cluster, which cannot see the message.
+ * Hands a message over after an element has rejected it because its instance ends. That instance may have held the start lock in another
+ * cluster, which must now start the next instance but cannot see the message.
  */
 function handOverRefused(p: Processing, messageKey: number, bpmnProcessId: string): void {
   const message = p.state.messages.get(messageKey);
@@ -171,7 +176,7 @@ export function releaseLock({ p, instance }: Pick<ElementContext, 'p' | 'instanc
   const { key, tenantId, bpmnProcessId, correlationLock: correlationKey } = instance;
   if (correlationKey === '') return;
   if (decides(p, correlationKey)) startNext(p, { tenantId, bpmnProcessId, correlationKey });
-  // The release of a migration may be under way. Only that one names the process of the lock.
+  // After a migration, a release may be under way already. It must not be replaced, because only it names the lock's former process.
   else if (p.state.messageTransfers.releases.get(key) === undefined)
     sendRelease(p, key, { processInstanceKey: wireKey(p.config.partition, key), tenantId, bpmnProcessId, correlationKey });
 }
@@ -255,9 +260,9 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
 }
 
 /**
- * Publishes a message of an element on the partition of its correlation key. `key`: that of the element instance. In a
- * fleet, a message goes to its owner, which keeps the order. One without an id stays in this cluster if it has no key, or the
- * fleet has no places.
+ * Publishes a message of an element on the partition of its correlation key. `key`: that of the element instance. In a fleet, a message
+ * goes to the cluster that owns its key, which keeps the order. One without a message id stays in this cluster if it has no correlation
+ * key, or if elements subscribe in all clusters (the fleet has no `places`).
  */
 export function publishFromElement(p: Processing, key: number, thrown: ThrownMessage): void {
   const isShared = sharedList(p) !== undefined;
@@ -270,7 +275,7 @@ export function publishFromElement(p: Processing, key: number, thrown: ThrownMes
   else sendMessage(p, p.nextKey(), message);
 }
 
-/** It would overtake the messages that are on their way within this cluster. */
+/** Whether a message can be published here directly. It must not overtake messages that are still being delivered within this cluster. */
 function staysHere(p: Processing, correlationKey: string): boolean {
   return nextPlaceOf(p, correlationKey) === clusterIdOf(p.config) && !p.state.fleetDeliveries.owes(0);
 }
@@ -299,7 +304,7 @@ export function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
   handOverRefused(p, row.value.messageKey, bpmnProcessId);
 }
 
-/** Ends the buffering of a message, or the reservation of an id, if it still exists. */
+/** Ends the buffering of a message, or the reservation of a job's id, if it still exists. */
 export function expireMessage(p: Processing, key: number): void {
   const value = p.state.buffered.table.get(key)?.value;
   if (value === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * A message goes to one instance of each process. Enqueued jobs have a process in common only because they have one type, so all of them
- * that wait get it.
+ * Delivers one message to all enqueued jobs that wait for it. In BPMN, a message goes to only one instance of each process. But enqueued
+ * jobs share a generated process merely because they have the same type, so each of them gets the message.
  */
 import { isJobDefinition } from '../../../protocol/job-definition.ts';
 import type { Value } from '../../../protocol/value-types.ts';
@@ -12,7 +12,7 @@ type Subscription = Value<'MESSAGE_SUBSCRIPTION'>;
 export const OFFERS_MAX = 100;
 const CHARACTERS_MAX = 256 * 1024;
 
-/** Whether a free subscription, the first of its process, is that of an enqueued job, and another job of the type waits, too. */
+/** Whether `first`, a process's first subscription without an open offer, is that of an enqueued job, and another such job waits, too. */
 export function isShared(p: Processing, first: Subscription): boolean {
   if (firstFrom(p, first, first.elementInstanceKey + 1n) === undefined) return false;
   const definition = p.state.definitions.latest(first.tenantId, first.bpmnProcessId);

@@ -15,7 +15,7 @@ import { type MigrationPlan, refuseMigration } from './plan.ts';
 /** One open subscription of an element instance. */
 interface OpenCatch {
   readonly kind: Trigger['kind'];
-  /** It belongs to the journal of the element's job, and goes on whatever the mapping says. */
+  /** It belongs to a sleep or wait of the job's handler, not to a BPMN event, and goes on whatever the mapping says. */
   readonly isOfJournal?: boolean;
   readonly eventId: string;
   /** The name of the message; empty for other kinds. */
@@ -179,7 +179,7 @@ function openSignals({ definition }: MigrationPlan, p: Processing, elementInstan
   });
 }
 
-/** Tests the conditions again, because the target may have other ones. */
+/** Conditional subscriptions are never continued. They are closed and opened again, because the target may have other conditions. */
 function openConditions(p: Processing, elementInstanceKey: number): OpenCatch[] {
   return [...p.state.conditionalSubscriptions.ofElement(elementInstanceKey)].flatMap((key) => {
     const value = p.state.conditionalSubscriptions.get(key)?.value;

@@ -48,14 +48,14 @@ export function planWaitingFlows(plan: MigrationPlan, { p, key, instance }: Elem
   return count <= WAITING_FLOWS_MAX ? moved : invalid(`${count} sequence flows wait at gateways, more than ${WAITING_FLOWS_MAX}`);
 }
 
-/** The flow into `gateway` from the same element as an unmapped flow. Of several, it is the one with its id. */
+/** For a flow without a mapping: the flow into `gateway` that comes from the same element. Of several, the one with the same id. */
 function counterpartOf({ source, targets }: MigrationPlan, flowId: string, gateway: ExecutableElement): SequenceFlow | undefined {
   const fromId = source.flows.get(flowId)?.source.id ?? '';
   const found = gateway.incoming.filter((flow) => flow.source.id === (targets.get(fromId)?.id ?? fromId));
   return found.length === 1 ? found[0] : found.find(({ id }) => id === flowId);
 }
 
-/** Rejects a migrated instance in which some paths lead to a parallel join, but not one for each of its flows. */
+/** Rejects a migration after which a parallel join would wait for ever: some of its incoming flows can get a token, but not all. */
 export function refuseEndlessJoin({ root, target }: MigrationPlan, elementKeys: readonly number[]): Rejection | undefined {
   const { p } = root;
   const joins = parallelJoinsOf(target);

@@ -96,7 +96,7 @@ function isAround(elementId: string, element: ExecutableElement): boolean {
 
 function isAncestor(root: ElementContext, ancestor: ElementInstanceRow | undefined, element: ExecutableElement): boolean {
   if (ancestor === undefined || ancestor.processInstanceKey !== root.key || ancestor.state !== 'ACTIVATED') return false;
-  // An inner instance of an ad-hoc sub-process has the model of that.
+  // An inner instance of an ad-hoc sub-process has another element id, but the model element of the sub-process.
   const { id } = root.p.models.element(ancestor.processDefinitionKey, ancestor.elementId);
   return id !== element.id && isAround(id, element);
 }

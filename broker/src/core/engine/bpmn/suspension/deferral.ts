@@ -17,7 +17,7 @@ import { triggerEvent } from '../lifecycle/trigger.ts';
 /** With so many deferred messages, signals and tests of conditions, clients cannot add further ones to an instance. */
 export const DEFERRED_EVENTS_MAX = 1_000;
 
-/** An activation that has found no job looks no further when it has set so many aside. The next one goes on. */
+/** An activation that has found no job to give out stops after deferring so many. The next activation goes on. */
 const JOBS_DEFERRED_AT_ONCE_MAX = 1_000;
 
 type Deferred = Partial<Value<'HELD_COMMAND'>>;
@@ -35,8 +35,8 @@ export function suspensionOf({ suspensions, elements }: State, processInstanceKe
 }
 
 /**
- * What something from outside must wait for; undefined for nothing. After a resume it still waits behind what was deferred,
- * so that the order is kept.
+ * The suspension for which an outside event must wait; undefined if there is none. After a resume the result is an empty string while
+ * deferred commands are left, because the event must wait behind them to keep the order.
  */
 export function blockerOf(state: State, processInstanceKey: number): string | undefined {
   if (!state.suspensions.isUsed) return undefined;
@@ -85,7 +85,7 @@ export function collectPastSuspended<C extends { readonly jobKeys: readonly numb
 /** Defers a valid COMPLETE or THROW_ERROR of a suspended instance, answers the worker, and returns true. */
 export function deferOutcome(context: ElementContext, command: RecordOf<'JOB'>, job: Value<'JOB'>): boolean {
   const { p } = context;
-  // Only a release queues such a command.
+  // A follow-up command is the release of a deferred outcome, and must not be deferred again.
   if (!p.state.suspensions.isUsed || command !== p.command) return false;
   const heldBy = blockerOf(p.state, job.processInstanceKey);
   if (heldBy === undefined || elementOfJob(p, job) === undefined) return false;
@@ -140,7 +140,10 @@ export function triggerOrDefer(context: ElementContext, event: ExecutableElement
   defer(p, instance, heldBy, { ...deferred, ...(offer && returnOf(offer)) });
 }
 
-/** The members of an entry that return its message. Other processes have had the message, and its id is still taken. */
+/**
+ * The fields with which a deferred message is published again if its element cannot take it after all. It is then for this process only and
+ * has no id, because other processes have had the original, and its id is still taken.
+ */
 function returnOf({ messageName: name, correlationKey, timeToLive, tenantId, bpmnProcessId: onlyProcessId }: Offer): Deferred {
   const message = valueTypes.MESSAGE.codec.complete({ name, correlationKey, timeToLive, tenantId, onlyProcessId });
   return { valueType: 'MESSAGE', intent: 'PUBLISH', commandValue: encode('MESSAGE', message) };

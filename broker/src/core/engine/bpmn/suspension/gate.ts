@@ -18,7 +18,7 @@ export function gate(p: Processing, command: AnyRecord): Verdict {
   switch (command.valueType) {
     case 'PROCESS_INSTANCE':
       if (command.intent === 'CANCEL' || command.intent === 'TERMINATE_ELEMENT') return undefined;
-      // A new instance has neither, so it begins, and stops at its start event.
+      // A new instance has no row and no flow scope yet, so it begins, and stops at its start event.
       return deferStep(p, command, state.elements.get(command.key) ?? state.elements.get(command.value.flowScopeKey));
     case 'PROCESS_INSTANCE_BATCH':
       return command.intent === 'ACTIVATE' ? deferStep(p, command, state.elements.get(command.value.batchElementInstanceKey)) : undefined;
@@ -50,9 +50,9 @@ function deferStep(p: Processing, command: AnyRecord, element: ElementInstanceRo
 
 function deferTimer(p: Processing, command: RecordOf<'TIMER'>): Verdict {
   const timer = p.state.timers.get(command.key);
-  // Only a release queues such a command.
+  // A follow-up command is the release of a deferred timer, and must not be deferred again.
   if (timer === undefined || command !== p.command) return undefined;
-  // Its entry settles, and the job is set aside when a worker asks for it.
+  // The timer of a handler's sleep or wait fires anyway. That moves no token, and the job is deferred when a worker asks for it.
   if (timer.value.entryKey >= 0) return undefined;
   if (timer.isHeld === true) return rejection('INVALID_STATE', `Expected to trigger timer ${command.key}, but it is held already`);
   const heldBy = blockerOf(p.state, timer.value.processInstanceKey);
@@ -63,7 +63,7 @@ function deferTimer(p: Processing, command: RecordOf<'TIMER'>): Verdict {
   return 'deferred';
 }
 
-/** A person is there to be told, so nothing needs to be kept. */
+/** Refuses a client's command for a suspended instance. The caller can be told and try again, so the command need not be deferred. */
 function refuse(p: Processing, processInstanceKey = -1, action: string): Rejection | undefined {
   const heldBy = blockerOf(p.state, processInstanceKey);
   if (heldBy === undefined) return undefined;
@@ -74,7 +74,7 @@ function refuse(p: Processing, processInstanceKey = -1, action: string): Rejecti
   );
 }
 
-/** Each change of variables may add tests of conditions to the queue. */
+/** Refuses a change of variables while the queue of deferred events is full, because each change may add tests of conditions to it. */
 export function refuseWhenFull(p: Processing, processInstanceKey: number): Rejection | undefined {
   if (!isQueueFull(p.state, processInstanceKey) || p.state.conditionalSubscriptions.countOfInstance(processInstanceKey) === 0)
     return undefined;
