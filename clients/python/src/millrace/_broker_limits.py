@@ -1,4 +1,7 @@
-"""The JSON that a broker refuses, for callers that cannot wait for its answer."""
+"""Checks JSON against the broker's limits on size and integers, without asking the broker.
+
+This is for callers that would learn of a refusal too late, such as after a database commit.
+"""
 
 import json
 import re

@@ -1,4 +1,9 @@
-"""Makes the calls of `millrace.api`, and converts their messages by its generated tables."""
+"""Makes the calls of the generated API, `millrace.api`.
+
+Generated tables (`Call`, `Shape`, `Field`) describe each call. This module follows them to convert
+arguments into protobuf requests, and responses into dataclasses. Variables pass through the
+client's optional codec, which encrypts ("seals") values and offloads large ones.
+"""
 
 import functools
 import re
@@ -38,7 +43,10 @@ _MATCHED = frozenset(
     {"id", "business_id", "message_id", "request_id", "correlation_key", "error_code"}
     | {"name", "signal_name", "sequence", "tags", "values"}
 )
-"""Fields that the broker matches in plain. A codec checks that they have no sealed value."""
+"""Fields that the broker must compare, and so gets unencrypted.
+
+A codec checks that they contain no value that should be encrypted.
+"""
 
 
 class Field(NamedTuple):
@@ -52,13 +60,13 @@ class Field(NamedTuple):
         | dict[int, str]
         | Shape
     )
-    """A dict has the words of an enum."""
+    """How the value is converted. A dict maps the numbers of an enum to their names."""
     form: Literal["plain", "required", "optional", "nonzero", "implied", "list"]
     """`nonzero`: 0 stands for none. `implied`: if left out, it is sent with its defaults."""
     default: int | None = None
     """Sent if it is left out. On the wire, an absent field means 0 or False."""
     implied_by: str | None = None
-    """The field beside it whose text makes it `implied`."""
+    """Another field of the same message. If that one is set, this one counts as `implied`."""
 
 
 class Shape:
@@ -81,7 +89,7 @@ class Call[R]:
     batch: str | None = None
     """The list whose items have that field, if the request itself has none."""
     wait: tuple[str, int] | None = None
-    """The field that is added to the deadline, and the milliseconds for which its 0 stands."""
+    """The field with the server's waiting time, and its default in ms. It extends the deadline."""
     has_selection: bool = False
     """Of a bulk call: None or an empty list in its filter is refused."""
 
@@ -309,7 +317,7 @@ class Caller:
 async def items_of(
     fetch: Callable[..., Awaitable[Any]], items: str, token: str, next_token: str
 ) -> AsyncIterator[Any]:
-    """Give the items of all pages. The three texts are names of fields."""
+    """Give the items of all pages. `items`, `token` and `next_token` are names of fields."""
     async for page in _pages(fetch, token, next_token):
         for item in getattr(page, items):
             yield item
@@ -318,7 +326,7 @@ async def items_of(
 async def sum_of[R](
     fetch: Callable[..., Awaitable[R]], token: str, next_token: str, *counts: str
 ) -> R:
-    """Return the last page of a bulk call, with the counts of all. The texts name fields."""
+    """Return the last page of a bulk call, with the fields `counts` summed over all pages."""
     sums = dict.fromkeys(counts, 0)
     async for page in _pages(fetch, token, next_token):
         sums = {name: sums[name] + getattr(page, name) for name in counts}

@@ -56,7 +56,7 @@ class GatewayChannel:
         while state is not grpc.ChannelConnectivity.READY:
             if state is grpc.ChannelConnectivity.SHUTDOWN:
                 return False
-            # A failure of before says nothing: the channel tries again by itself.
+            # An earlier failure is no reason to give up: the channel reconnects by itself.
             if state is grpc.ChannelConnectivity.TRANSIENT_FAILURE and not has_failed:
                 return False
             try:

@@ -194,7 +194,7 @@ class Connection:
             except MillraceError as error:
                 if failed is not None:
                     failed(error)
-                # A caller who is told to slow down goes on until its budget is spent.
+                # A rate-limited attempt does not count: the caller retries until its time is over.
                 pause = error.retry_after
                 sent += not error.not_written and pause == 0
                 budget = limit if error.not_written else _RETRY_BUDGET
@@ -271,7 +271,7 @@ class Connection:
             call.cancel()
 
     def refused(self, error: MillraceError) -> None:
-        """Tell that a stream ended with this error: a refused token is replaced."""
+        """Report the error that ended a stream, so that a refused OAuth token is replaced."""
         authorization = self.settings.authorization
         if error.code == "UNAUTHENTICATED" and isinstance(authorization, OAuth):
             authorization.invalidate()

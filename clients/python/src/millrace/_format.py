@@ -1,11 +1,11 @@
-"""The format of what this SDK sends and stores."""
+"""The version of the data format in which this SDK writes runs, journals and outbox rows."""
 
 from millrace.errors import invalid_argument
 
 FORMAT = 2027
-"""The field `edition` of runs, journals and outbox rows. Those of old releases have 0, or none."""
+"""The value of the field `edition`. Data of old releases has 0 there, or lacks the field."""
 FORMAT_OF_CALL_WITH_UNDO = 2028
-"""What such a call names in its place, so that a broker which would ignore the undo refuses it."""
+"""The `edition` of a call with an undo. A broker that would ignore the undo refuses it."""
 
 
 def ignore_option(name: str, given: object, accepted: object) -> None:

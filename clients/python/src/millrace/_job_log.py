@@ -1,4 +1,4 @@
-"""The logger of a job. It passes its lines on, from the level info."""
+"""The logger `job.log`. It writes to Python's logging, and sends lines from INFO to the broker."""
 
 import contextlib
 import logging
@@ -26,7 +26,7 @@ class Overridable[T]:
 
 
 class JobLog(logging.LoggerAdapter[logging.Logger]):
-    """The level of the program's own log does not decide what the job's log gets."""
+    """Sends lines to the broker whatever level the program has set for its own log."""
 
     def __init__(self, fields: dict[str, object], send: Callable[[int, str], None] | None) -> None:
         super().__init__(job_logger, fields)

@@ -1,4 +1,8 @@
-"""Variables as the JSON text of the wire. A value is written as it is, or refused with its path."""
+"""Converts variables to and from the JSON text of gRPC messages, and reads job headers.
+
+A value is written without loss, or refused with an error that names its path. An optional codec
+encrypts ("seals") values and offloads large ones to an object store.
+"""
 
 import functools
 import json
@@ -26,9 +30,9 @@ _PATH_STEPS_MAX = 20
 _READERS_MAX = 64
 """Decoders that are kept: one for each client and worker."""
 _SHARED_HEADERS_MAX = 256
-"""Different headers that are kept as they were read."""
+"""How many distinct header texts are cached in parsed form."""
 _SHARED_LENGTH_MAX = 1_000
-"""Characters of each."""
+"""The longest header text that is cached, in characters."""
 
 
 class _UnwritableError(Exception):
@@ -91,9 +95,9 @@ async def encoded(
     tenant_id: str | None,
     *keys: object,
 ) -> Any:
-    """Return variables as a command sends them. Call it once: each call seals and stores anew.
+    """Return variables as a command sends them. Call it once: each call encrypts and uploads.
 
-    `keys` go to the broker with them, in plain.
+    `keys` are ids that the broker gets unencrypted. They are checked for secret values.
     """
     if codec is None or variables is None:
         return variables
@@ -190,14 +194,14 @@ def _decoder(read_number: ReadNumber) -> json.JSONDecoder:
 
 
 JOB_ID_HEADER = "millrace:jobId"
-"""The member of a job's headers that has its id after a move."""
+"""The header with the job's id, which stays the same when its instance moves."""
 ATTEMPT_HEADER = "millrace:attempt"
 BACKOFF_HEADER = "millrace:backoff"
 JOURNAL_HEADER = "millrace:journal"
 INTERRUPTED_HEADER = "millrace:interrupted"
-"""In an earlier delivery, a step may have run that has no entry."""
+"""Says that a durable step may have run in an earlier delivery without being recorded."""
 CHECKPOINT_HEADER = "millrace:stepCheckpoint"
-"""The variables of the job have the checkpoint of a step."""
+"""Says that the variables of the job include the checkpoint of a durable step."""
 _OF_BROKER = (
     JOB_ID_HEADER,
     ATTEMPT_HEADER,
@@ -211,7 +215,7 @@ _ID_FIRST = f'{{"{JOB_ID_HEADER}":"'
 
 def load_headers(text: str) -> dict[str, Any]:
     """Read the headers of a job without those of the broker. Raise MALFORMED_ANSWER."""
-    # The job's id comes first, and would make each text differ.
+    # Cut the job's id, which comes first, so that jobs with equal headers share a cache entry.
     if text.startswith(_ID_FIRST):
         text = "{" + text[text.find('"', len(_ID_FIRST)) + 1 :].removeprefix(",")
     shared = _shared_headers(text) if len(text) <= _SHARED_LENGTH_MAX else None
@@ -220,7 +224,7 @@ def load_headers(text: str) -> dict[str, Any]:
 
 @functools.lru_cache(maxsize=_SHARED_HEADERS_MAX)
 def _shared_headers(text: str) -> dict[str, Any] | None:
-    """Most jobs of a type have the same. None if a handler could change a part of them."""
+    """Return cached headers, or None if they have nested values, which a handler could mutate."""
     headers = _own_headers(text)
     return headers if all(type(value) in _SIMPLE for value in headers.values()) else None
 

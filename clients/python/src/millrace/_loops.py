@@ -1,4 +1,8 @@
-"""Keeps gRPC's channels, which belong to one event loop and one process, out of any other."""
+"""Makes gRPC safe to use with several event loops and with `fork`.
+
+A channel belongs to one event loop and one process. Other loops send their calls through one shared
+loop, and idle channels are closed before a fork, so that the child can start gRPC anew.
+"""
 
 import asyncio
 import concurrent.futures
@@ -45,10 +49,10 @@ class _Process:
         self.owners: weakref.WeakSet[ChannelOwner] = weakref.WeakSet()
         self.shared: tuple[asyncio.AbstractEventLoop, threading.Thread] | None = None
         self.grpc_pid: int | None = None
-        """The process that has started gRPC. A fork tells nobody if it bypasses Python's hooks."""
+        """The process that started gRPC. Ids are compared, as a fork can bypass Python's hooks."""
         self._is_released = False
         self._is_grpc_shared = False
-        """Its native threads have outlasted a wait, so another library has channels."""
+        """gRPC's threads did not end before a fork, so another library must have channels."""
 
     @property
     def is_unusable(self) -> bool:

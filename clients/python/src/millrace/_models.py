@@ -1,4 +1,7 @@
-"""Makes a Pydantic model or a dataclass of variables. It undoes what `to_plain` does."""
+"""Validates JSON values and converts them into Pydantic models, dataclasses and other types.
+
+This is the inverse of `_values.to_plain`. It gives a handler its input as the declared type.
+"""
 
 import contextlib
 import dataclasses
@@ -211,13 +214,15 @@ def _validate(kind: Any, value: object, path: str) -> object:
         except ValidationError as error:
             if plain == value or any(one["type"].endswith("_type") for one in error.errors()):
                 raise
-        # The types fit, but the JSON had texts for bytes, or its parser has rounded a long number.
+        # The types fit. Validate the Python values instead if the JSON had Base64 strings for
+        # bytes, or if Pydantic's parser has rounded a long number.
         return from_python(strict=False) if plain != value or _has_long_number(value) else model
 
     def from_python(strict: bool | None = None) -> object:
         return kind.__pydantic_validator__.validate_python(_with_digits(value), strict=strict)
 
-    # A strict part takes the text of a date only from JSON, and JSON has no bytes.
+    # In strict mode, Pydantic accepts a date string only from JSON. But JSON has no bytes. So both
+    # ways are tried.
     ways: list[abc.Callable[[], object]] = [from_python, from_json]
     refusals = []
     for way in reversed(ways) if config_of(kind).get("strict") else ways:

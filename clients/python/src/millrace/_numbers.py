@@ -1,7 +1,9 @@
-"""Numbers with more digits than a float holds, and amounts such as 19.90, whose scale it loses.
+"""Preserves the digits of JSON numbers that a float would lose.
 
-The first kind arrives as a `LongFloat`, or with `exact_numbers=False` as a plain float, which every
-library takes. Any number is written with all its digits when it is passed back unchanged.
+A number with more digits than a float holds arrives as a `LongFloat`, or with `exact_numbers=False`
+as a plain float. An amount such as 19.90 is a plain float too, which loses its trailing zero. The
+original text of such plain floats is remembered here, so any number that is passed back unchanged
+is written as it was read.
 """
 
 import sys
@@ -15,7 +17,7 @@ ReadNumber = Callable[[str], float]
 """Reads a JSON number that has a fraction or an exponent."""
 
 _SWEEP_MIN = 1_024
-"""Digits that are kept before those of floats that nobody holds are dropped."""
+"""How many texts are remembered before those of floats that are no longer in use are dropped."""
 
 
 class _Digits:
@@ -51,13 +53,13 @@ def digits_of(number: float) -> str | None:
 
 
 def is_long(number: float) -> bool:
-    """Return whether that text has another value than the float, and not only further zeros."""
+    """Return whether the float's original text has another value, not just trailing zeros."""
     digits = digits_of(number)
     return digits is not None and Decimal(digits) != Decimal(float.__repr__(number))
 
 
 def with_text(value: Any) -> Any:
-    """Give a float that text, which a `Decimal` is made of. Any other value stays as it is."""
+    """Return a `LongFloat` for a float with a remembered text, and any other value unchanged."""
     return LongFloat(digits) if type(value) is float and (digits := digits_of(value)) else value
 
 

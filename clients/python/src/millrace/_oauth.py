@@ -28,7 +28,7 @@ _TOKEN_AGE_MIN = 10.0
 _TOKEN_LIFE_DEFAULT = 300.0
 """Life of a token without `expires_in`, in seconds."""
 _FAILURE_MEMORY_MAX = 10.0
-"""Longest time for which calls are refused after the endpoint failed, in seconds."""
+"""Longest time for which calls fail at once after the token endpoint has failed, in seconds."""
 _CLIENT_REFUSED = frozenset({400, 401})
 """Statuses with which an endpoint refuses the way in which the secret was sent."""
 _TIMEOUT = 10.0

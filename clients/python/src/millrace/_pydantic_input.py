@@ -1,4 +1,7 @@
-"""Turns what a Pydantic class writes into what it reads. Aliases, for one, can differ."""
+"""Adapts the JSON that a Pydantic class has written, so that the same class can read it again.
+
+The two forms can differ, for example in their aliases and in computed fields.
+"""
 
 import typing
 from decimal import Decimal

@@ -1,4 +1,8 @@
-"""The typed reason of a failed call. No other module reads the text of a refusal."""
+"""Finds the machine-readable reason of a failed gRPC call, such as `RATE_LIMITED`.
+
+Millrace sends it in the status details. For Zeebe and gRPC itself it is guessed from the error
+message, which no other module parses.
+"""
 
 import re
 from typing import NamedTuple
@@ -65,7 +69,7 @@ def _of_details(details: bytes) -> Refusal | None:
 
 
 def _fields(message: bytes, number: int) -> list[bytes]:
-    """Read by number: the classes of these messages are in a package that we do not need."""
+    """Read a protobuf field by its number, to avoid a dependency for the `google.rpc` classes."""
     unknown = UnknownFieldSet(Empty.FromString(message))
     fields = (unknown[index] for index in range(len(unknown)))
     return [one.data for one in fields if one.field_number == number and type(one.data) is bytes]

@@ -38,7 +38,8 @@ def supervise() -> int:
     signals: list[int] = []
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda received, _: signals.append(received))
-    # Python takes its cached code for current after an edit of the same second and size.
+    # Write no bytecode: Python would reuse it after an edit that keeps the file's size and happens
+    # within the same second.
     env = {**os.environ, _SUPERVISOR: str(os.getpid()), "PYTHONDONTWRITEBYTECODE": "1"}
     while True:
         before = _sources()

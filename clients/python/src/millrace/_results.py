@@ -1,4 +1,9 @@
-"""The result of a run, which the broker keeps as an object: see docs/reference/jobs.md."""
+"""Converts the result of a run (an enqueued job) to and from the JSON that the broker stores.
+
+The broker stores only objects. A result that is None or no object is wrapped, and the member
+`millrace:kind` says so. The type that a `JobDefinition[In, Out]` declares is remembered at run
+time, so that the caller gets the result as `Out`.
+"""
 
 import contextlib
 from types import NoneType
@@ -32,7 +37,7 @@ def noting_result_type[T](kind: type[T]) -> type[T]:
 
 
 def typed_like[T](job: object, run: T) -> T:
-    """Pass that note from a definition to its run. A run may be pickled."""
+    """Copy the declared result type from a job definition to one of its runs."""
     declared = getattr(job, _DECLARED, Any)
     if declared is not Any:
         object.__setattr__(run, _DECLARED, declared)
@@ -68,9 +73,9 @@ def without_kind(stored: dict[str, Any]) -> dict[str, Any]:
 
 
 def as_declared(job_or_run: object, stored: Any, *, keeps_text: bool = False) -> Any:
-    """Return a result for the program, and an error as it is. Raise MALFORMED_ANSWER.
+    """Return a result as its declared type, and an error as it is. Raise MALFORMED_ANSWER.
 
-    For `keeps_text`, see `in_standard_form`.
+    `keeps_text`: the `bytes` fields of Pydantic models are UTF-8 text, not Base64, as in old runs.
     """
     if not isinstance(stored, dict):
         return stored

@@ -1,4 +1,7 @@
-"""Opens a stream again when it breaks: docs/reference/following-runs.md, "Reconnecting"."""
+"""Reopens a server stream of run events when it breaks, and continues at the last cursor.
+
+The rules are in docs/reference/following-runs.md, "Reconnecting".
+"""
 
 import random
 import time

@@ -1,6 +1,8 @@
-"""Ends the calls of a frozen gateway: docs/reference/worker-protocol.md, "Silent gateways".
+"""Detects a frozen gateway, and ends its calls so that they can be retried on another one.
 
-Keepalive would take a minute, because Zeebe's gateways punish more frequent pings.
+A gateway that has sent nothing for a second gets health checks. If it misses them while another
+gateway answers, it counts as "silent". gRPC's keepalive would take a minute, because Zeebe's
+gateways punish more frequent pings. See "Silent gateways" in docs/reference/worker-protocol.md.
 """
 
 import asyncio
@@ -18,12 +20,12 @@ lazy from millrace.settings import Gateway, Settings
 SILENCE_MAX = 1.0
 """Seconds without a message after which a gateway is probed. Also the deadline of a probe."""
 MISSES_MAX = 2
-"""Probes in a row without an answer. One says little: this process may have stood still itself."""
+"""Unanswered probes in a row. One proves little: this process may have been paused itself."""
 HEALTH_CHECK = "/grpc.health.v1.Health/Check"
 NO_ANSWER = frozenset({"DEADLINE_EXCEEDED", "UNAVAILABLE"})
 """Any other status is an answer, so a probe needs neither the health service nor credentials."""
 _PROBE_OPTIONS = (OWN_CONNECTION, ("grpc.client_idle_timeout_ms", 30_000))
-"""No upload delays a probe, and no router has forgotten its connection."""
+"""A probe has its own connection, so no upload delays it. An idle one is closed early."""
 
 
 class GatewayWatch:
@@ -120,7 +122,7 @@ class GatewayWatch:
 
 
 class _WatchedCall:
-    """A call of any kind. gRPC can only cancel one, which would look like a cancelled task."""
+    """Wraps a call so that it can fail with UNAVAILABLE. gRPC itself can only cancel a call."""
 
     def __init__(self, call: Any, heard: Callable[[], None]) -> None:
         self._call, self._heard = call, heard

@@ -1,4 +1,8 @@
-"""Writes durations and bytes as all SDKs do: see docs/reference/sdks.md."""
+"""Converts values to the "standard form" that the SDKs of all languages share.
+
+Durations become ISO 8601 strings, and bytes become Base64: see docs/reference/sdks.md. Runs
+(enqueued jobs) that an old release has started have "format 0", with other rules for bytes.
+"""
 
 import base64
 import contextlib
@@ -33,7 +37,7 @@ def for_run(value: Any, held: HeldJob) -> Any:
 
 
 def in_standard_form(value: Any, *, has_codec: bool = False, keeps_text: bool = False) -> Any:
-    """Return a copy with texts for these types. A codec has its own form for bytes.
+    """Return a copy with strings for durations and bytes. A codec encodes bytes itself.
 
     `keeps_text`: the `bytes` of a Pydantic model are UTF-8 text, as in runs of format 0.
     """
@@ -56,7 +60,7 @@ def in_standard_form(value: Any, *, has_codec: bool = False, keeps_text: bool = 
             return {x.name: converted(getattr(part, x.name)) for x in dataclasses.fields(part)}
         return part
 
-    # Writing the value reports a problem with its place.
+    # Errors are ignored here, because writing the JSON reports them again with their path.
     with contextlib.suppress(Exception):
         if not is_plain(value):
             return converted(value)
@@ -104,7 +108,7 @@ def _is_form(part: object) -> bool:
 
 
 def _with_base64(value: Any) -> Any:
-    """Return a copy in which Pydantic finds Base64 to write as UTF-8 text."""
+    """Return a copy with its bytes in Base64, since Pydantic writes bytes as UTF-8 text."""
     kind = type(value)
     if kind in {bytes, bytearray}:
         return kind(base64.b64encode(value))

@@ -1,4 +1,7 @@
-"""Undoes `in_standard_form` at the places for which a type declares bytes or a duration."""
+"""Decodes Base64 and ISO 8601 strings where a declared type has bytes or a duration.
+
+All SDKs write these types in that "standard form". This is the inverse of `in_standard_form`.
+"""
 
 import base64
 import contextlib
@@ -18,12 +21,16 @@ from millrace._values import to_plain
 
 _TYPES_MAX = 1_024
 """Types whose members are remembered."""
-# Pydantic refuses very many hours, and the sign that Java gives to each part of a negative one.
+# Durations are parsed here, because Pydantic refuses very large hour counts, and the sign that Java
+# gives to each part of a negative duration.
 _TIME_PARTS = re.compile(r"(-?)PT(?=.)(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?")
 
 
 def from_standard_form(kind: Any, value: Any, *, keeps_text: bool) -> Any:
-    """Return a copy that `to_type` reads. Raise MisfitError."""
+    """Return a copy that is ready for validation. Raise MisfitError for invalid Base64.
+
+    `keeps_text`: leave Pydantic models alone, because runs of old releases have UTF-8 text there.
+    """
     read = functools.partial(from_standard_form, keeps_text=keeps_text)
     origin, arguments = get_origin(kind) or kind, get_args(kind)
     is_kept = keeps_text and is_of_pydantic(origin)

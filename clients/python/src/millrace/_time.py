@@ -46,12 +46,12 @@ def checked_ms(name: str, duration: Duration) -> int:
 
 
 def optional_ms(name: str, duration: Duration | None) -> int | None:
-    """Do the same for one that may be absent."""
+    """Return `checked_ms` of a duration, or None for None."""
     return None if duration is None else checked_ms(name, duration)
 
 
 def checked_delta(name: str, duration: Duration | None) -> timedelta | None:
-    """Do the same for `millrace.api`."""
+    """Return a checked duration as the `timedelta` that `millrace.api` takes, or None."""
     return None if duration is None else timedelta(milliseconds=checked_ms(name, duration))
 
 

@@ -1,4 +1,8 @@
-"""Keeps a handler from taking an envelope of the codec for a value."""
+"""Placeholders for values that a handler cannot read, which raise an error when they are used.
+
+A payload codec sends an encrypted, offloaded or binary value as an "envelope", a JSON object with
+the member `millrace:codec`. A worker without a codec must not take that object for the value.
+"""
 
 from typing import Any, NoReturn
 
@@ -8,7 +12,7 @@ MEMBER = "millrace:codec"
 
 
 class StandIn:
-    """Each use but passing it on raises, so that it is never taken for an empty value."""
+    """Any use other than passing it on raises, so that it is never mistaken for an empty value."""
 
     __slots__ = ("_fields", "_name")
 

@@ -80,7 +80,11 @@ def to_plain(value: Any) -> object:
 
 
 def plain_model(model: _Model, *, restores_durations: bool = False) -> object:
-    """Do that for a model. Pydantic writes long durations in years, which other SDKs refuse."""
+    """Convert a Pydantic model to JSON values.
+
+    `restores_durations` keeps each `timedelta`, because Pydantic writes long durations in years,
+    which other SDKs refuse.
+    """
     written = model.model_dump(mode="json", by_alias=True)
     original = model.model_dump(mode="python", by_alias=True)
     return _with_originals(written, original, restores_durations=restores_durations)

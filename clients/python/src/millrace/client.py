@@ -319,7 +319,8 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
                 time_to_live = 0
             else:
                 return early.message_key
-        # The contract cannot say that only some requests are safe to repeat.
+        # The generated API marks a whole call as idempotent or not, but here it depends on the
+        # request.
         is_kept = bool(message_id) and milliseconds(time_to_live) > 0
         answer = await self._caller.api_with(is_idempotent=is_kept).publish_message(
             name,
@@ -375,7 +376,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
 
         A result that is no object becomes the variable `value`, as that of an enqueued job does.
         """
-        # The job may be a task of a process, which must not get the record of nothing.
+        # Send no marker for "no result": in a BPMN process it would become a variable.
         stored = None if variables is None else as_stored(variables)
         await self._caller.api.complete_job(job_key, variables=stored)
 

@@ -168,7 +168,7 @@ class RetryableError(Exception):
     _lacks_code = False
     """This worker has not begun the job, because only another one has the code for it."""
     _is_of_step = False
-    """It stands for an ordinary error of a step, which only the journal makes permanent."""
+    """It wraps an ordinary error of a durable step, which is final only because it is recorded."""
     _is_unfit = False
     """It only says that this worker cannot read a value, which another one may."""
 
@@ -194,7 +194,7 @@ class NonRetryableError(RetryableError):
 
 
 def _unfit(error: RetryableError) -> RetryableError:
-    """Mark an error as one that says nothing about the run, and so must not undo it."""
+    """Mark an error as this worker's inability to read a value, which must not undo the run."""
     error._is_unfit = True
     return error
 

@@ -1,4 +1,4 @@
-"""Jobs without a deployment, and the results of instances."""
+"""Enqueues jobs without a deployed process, and waits for results. An enqueued job is a "run"."""
 
 # ruff: noqa: ASYNC109
 # The `timeout` of `result` is how long the broker waits.
@@ -39,7 +39,10 @@ IfExists = Literal["keep", "replace", "fail", "after"]
 """When a run has the id: return it, cancel it, raise ALREADY_EXISTS, or run once more after it."""
 
 LASTING_PART = 2_000
-"""The request part of a job with a lasting request id. It is part of what the broker remembers."""
+"""The fixed `request_part` of a job whose request id the program has chosen ("lasting").
+
+The broker remembers the two together for 24 hours, so this number must not change.
+"""
 _ITEMS_MAX = 100
 """Jobs that share one call and its request id."""
 _VARIABLES_MAX = 256 * 1024
@@ -244,7 +247,8 @@ class JobCommands:
         def renew(_: object = None) -> None:
             left = until - time.monotonic()
             request.wait_ms = round(max(0, min(_WAIT_MAX, left)) * 1_000)
-            # Only the last call of a wait pays for the queries.
+            # Only the last call of a wait asks why the run has not ended, which costs the broker
+            # extra queries.
             request.explain = limit > 0 and left <= _WAIT_MAX
 
         renew()
@@ -285,7 +289,7 @@ class JobCommands:
         self, request: pb.EnqueueJobRequest, *, is_unwritten: bool = True
     ) -> JobRun[Any]:
         def renew(error: MillraceError | None = None) -> None:
-            # A new request id leads past a partition that is down.
+            # Take a new request id while nothing is written. It may route to a healthy partition.
             nonlocal is_unwritten
             is_unwritten = is_unwritten and (error is None or _is_unwritten(error))
             if is_unwritten:
@@ -383,7 +387,8 @@ def keys_of(new: NewJob) -> tuple[object, ...]:
 def request_of(new: NewJob, *, is_old: bool = False) -> api.EnqueueJobRequest:
     """Return a job with the options of its definition. Raise INVALID_ARGUMENT.
 
-    `is_old`: an old journal enqueues it, so it has format 0, and that format's rules for ids.
+    `is_old`: the caller is a durable step of a run that an old release has started. The new job
+    then gets that release's data format (0), and its rules for ids.
     """
     if not isinstance(new, NewJob):
         raise invalid_argument(f"Expected a NewJob, but got {type(new).__name__}")
@@ -394,7 +399,8 @@ def request_of(new: NewJob, *, is_old: bool = False) -> api.EnqueueJobRequest:
     rule = new.if_exists if new.id is None else job.if_exists
     check_word("if_exists", IfExists, rule)
     debounce_max = (job if job.debounce else new).max_debounce
-    # The broker has one pending run for "after" with a debounce, which may take no time.
+    # With "after" and a debounce, the broker keeps one pending run for the id, which takes the
+    # latest input. A plain "after" gets that by a longest wait of 0.
     if not is_old and job.debounce and rule in (None, "keep"):
         rule = "after"
     elif not is_old and rule == "after" and not job.debounce and debounce_max is None:
@@ -427,7 +433,7 @@ def check_word(name: str, kind: object, word: str | None) -> None:
 
 
 def _identify(item: pb.EnqueueJobRequest, request_id: str, part: int) -> None:
-    """Leave a request id of the program as it is, with the job as its only part."""
+    """Give a job its request id and its index in the call, unless the program chose the id."""
     if item.lasting_request:
         item.request_part = LASTING_PART
     else:
@@ -470,7 +476,7 @@ def _is_unwritten(error: MillraceError) -> bool:
 def _final(
     error: MillraceError, item: pb.EnqueueJobRequest, *, is_unwritten: bool
 ) -> MillraceError:
-    """After an unknown outcome, only an id or its own request id makes a new call harmless."""
+    """Mark an error as not retryable if the job may exist and no id would reveal a repeat."""
     is_known = item.lasting_request or (item.id and not item.if_exists)
     if is_unwritten or is_known or not error.retryable:
         return error

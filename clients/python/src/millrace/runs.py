@@ -1,4 +1,4 @@
-"""Runs by their key or id. Only Millrace has them."""
+"""Finds, follows, retries and cancels runs (enqueued jobs). Only Millrace has them."""
 
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,4 +1,7 @@
-"""Schedules, which start a job or a process at their times."""
+"""Schedules, which start a job or a process by a cron rule or an interval.
+
+A "time" is one occurrence of the rule, and a "run" is what that occurrence starts.
+"""
 
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -193,7 +196,8 @@ class Schedules:
             time_zone=time_zone or "",
             every=_checked("every", every or 0),
             variables=cast("dict[str, Any]", variables),
-            # Before its upgrade is finalized, a cluster has only a default of its own.
+            # Send `auto` as the cluster's default. A cluster whose upgrade is not finalized does
+            # not know `auto` yet.
             overlap="unspecified" if overlap == "auto" else overlap,
             missed=missed,
             jitter=_checked("jitter", jitter),

@@ -295,5 +295,5 @@ class _Environment:
         )
         if tls != TLS():
             return tls
-        # Without a word to the contrary, tokens do not travel in plain text.
+        # Unless TLS is explicitly turned off, OAuth tokens do not travel in plain text.
         return is_oauth if is_secure is None else is_secure

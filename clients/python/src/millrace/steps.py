@@ -1,4 +1,9 @@
-"""Durable steps, as a handler sees them. Only Millrace has them."""
+"""Durable steps, as a handler sees them. Only Millrace has them.
+
+The broker records the result of each step, sleep, wait and call in the job's "journal", so that it
+is not repeated when the job runs again. A "run" is an enqueued job. A job that only waits is
+"parked": no worker holds it until the wait ends.
+"""
 
 from dataclasses import dataclass
 from typing import Any, Literal, NoReturn, TypedDict, cast, overload

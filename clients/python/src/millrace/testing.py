@@ -152,7 +152,8 @@ async def run_handler(
     gives `{}`. `strict` and `edition` have no effect. The other options are as for `make_job`.
 
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
-    `NonRetryableError` with the message of the failure. So does what a worker would hand back.
+    `NonRetryableError` with the message of the failure. It also raises that if a replay does not
+    match the recorded steps.
 
     With the definition `job`, the result is as `Client.result` gives it, also for type checkers.
     The default is the definition for which the handler is registered, if there is only one.
@@ -169,7 +170,7 @@ async def run_handler(
 
 @dataclass(frozen=True)
 class Departure:
-    """A run that a worker would hand back or stop, or whose steps a new run must not make."""
+    """A run that the new code cannot continue, or whose steps a new run would be refused for."""
 
     key: int
     id: str | None
@@ -192,11 +193,13 @@ async def check_replay(
     *,
     timeout: Duration = 10.0,  # noqa: ASYNC109 - it limits each replay
 ) -> ReplayCheck:
-    """Replay the open runs of a job type with new code, and name those that would depart.
+    """Replay the unfinished runs of a job type with new code, and list those that it would break.
 
-    No step runs and nothing is written, but code outside of steps runs as in any replay. A replay
-    that takes longer than `timeout` departs. So does a run with an old journal if a new run would
-    be refused for the same steps. It needs the permission to read, and raises `MillraceError`.
+    Each run is replayed against its journal, the record of its durable steps. No step runs and
+    nothing is written, but code outside of steps runs as in any replay. A replay that takes longer
+    than `timeout` counts as broken. So does a run that an old release has started, if today's rules
+    would refuse its steps in a new run. It needs the permission to read, and raises
+    `MillraceError`.
     """
     checked, departures = 0, []
     async for run, wire in open_runs(client, job):

@@ -1,4 +1,9 @@
-"""Flags the envelopes of binary values in a row, which a relay's codec would take for data."""
+"""Preserves binary values in the variables of an outbox row.
+
+`codec.encode` writes each as an "envelope", a JSON object with the member `millrace:codec`. The row
+is encoded again later, and the codec takes such an envelope for ordinary data unless it has the
+flag `encoded`, which this module adds.
+"""
 
 from typing import Any
 

@@ -1,4 +1,10 @@
-"""Sends one row, so that it takes effect once however often it was tried before."""
+"""Sends one row of a transactional outbox to the broker, so that it takes effect only once.
+
+A row is "unsure" while an earlier try may have taken effect. The broker recognizes a repeat by an
+id or a request id, but only for a limited time: 10 minutes for an instance's request id, and 24
+hours for a job's, which is called "lasting". After that, the relay looks for the row's tag in the
+history, or fails the row with `InDoubtError`.
+"""
 
 import json
 import re
@@ -53,7 +59,8 @@ async def deliver(
 ) -> Failure | Literal["refused request id"] | None:
     """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`.
 
-    A broker may have no room for a lasting request id. Then the row needs a try without.
+    "refused request id": the broker may be at its limit of lasting request ids, so the caller must
+    try the row without one.
     """
     is_lasting = False
     try:
@@ -85,7 +92,10 @@ async def deliver(
 async def _clarify(
     connection: Connection, row: Row, options: dict[str, Any], until: float
 ) -> Failure | None:
-    """Make a row sure again before it is sent, since the broker would not recognize a repeat."""
+    """Look for the run of an unsure job whose repeat the broker would not recognize.
+
+    If there is none, the returned failure clears the doubt, and the next try sends the row.
+    """
     if await has_started_run(connection, row, options, _time_left(until)):
         return None
     error = RuntimeError("An earlier try has had no effect, so the row is sent again")
@@ -158,7 +168,7 @@ async def _command_of(
 
 
 def _time_left(until: float) -> float:
-    """Refuse after a standstill, in which another relay may have finished the row long ago."""
+    """Raise if this try's time is over: another relay may have finished the row by now."""
     if (left := until - time.time()) > 0:
         return left
     reason = "The time for this try was over before it began"

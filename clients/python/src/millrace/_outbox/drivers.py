@@ -1,4 +1,4 @@
-"""Runs statements with asyncpg, SQLAlchemy or a DB-API driver, without importing one."""
+"""Runs the outbox's SQL with asyncpg, SQLAlchemy or a DB-API driver, without importing one."""
 
 import asyncio
 import contextlib
@@ -105,7 +105,8 @@ class OwnConnection:
         limit = self._limit
         finished = await _within(limit, self._run(sql, values))
         if finished is None:
-            # The statement may still wait for a lock, and must not be joined by many more.
+            # The statement may still be waiting for a lock. Double the limit, so that abandoned
+            # statements do not pile up.
             self._limit = min(2 * limit, _LIMIT_SECONDS_MAX)
             raise TimeoutError(
                 f"Expected an answer of the database within {limit:g} s, but none came. "

@@ -1,4 +1,8 @@
-"""Asks the history whether an earlier try of a row has taken effect."""
+"""Asks the broker's history (its read model) whether an earlier try of an outbox row took effect.
+
+This is needed once the broker's own deduplication has expired. `row.unsure_ms` is the time since
+the first try whose outcome is unknown.
+"""
 
 import json
 import os
@@ -48,7 +52,7 @@ async def has_started_instance(connection: Connection, row: Row, limit: float) -
 async def has_instance(
     connection: Connection, row: Row, wanted: dict[str, Any], process: dict[str, Any], limit: float
 ) -> bool:
-    """Raise if there is none, but the history may lack one from the time of the tries."""
+    """Return whether an instance matches. Raise if none does but the history may lack it."""
     items, headers = await _search(connection, row, "process-instances", wanted, limit)
     if items:
         return True
@@ -61,7 +65,7 @@ async def has_instance(
         age = time.time() - datetime.fromisoformat(since.replace("Z", "+00:00")).timestamp()
         if age * 1_000 < (row.unsure_ms or 0) + MARGIN_MS:
             raise InDoubtError(f"the history is complete only since {since}")
-    # Access rules hide instances without an error.
+    # Access rules hide instances without an error, so check that the process is visible.
     definitions, _ = await _search(connection, row, "process-definitions", process, limit)
     if definitions:
         return False

@@ -1,4 +1,7 @@
-"""Encodes the variables of a row once for several tries, which would each upload large values."""
+"""Encodes the variables of an outbox row with the client's payload codec, and caches the result.
+
+Otherwise each try to send the row would upload its large values to the object store again.
+"""
 
 import hashlib
 import json
@@ -17,7 +20,7 @@ if TYPE_CHECKING:
 
 _ROWS_MAX = 1_000
 _KEEP_SECONDS_MAX = 600
-"""Nothing refers to the objects of an unsent row, so a sweep may delete older ones."""
+"""How long a result is cached. Garbage collection may delete older uploads of an unsent row."""
 _LENGTH_MAX = 65_536
 """Most characters of encoded variables that are kept."""
 
@@ -27,7 +30,7 @@ _kept: WeakKeyDictionary[Codec, dict[bytes, tuple[str, float]]] = WeakKeyDiction
 async def encoded_variables(row: Row, codec: Codec, connection: Connection | None = None) -> str:
     """Return the JSON for the broker."""
     kept = _kept.setdefault(codec, {})
-    # A failed row may be corrected in the table.
+    # The key includes the variables, because an operator may correct a failed row in the table.
     key = hashlib.sha256((row.id + row.variables).encode()).digest()
     if (known := kept.get(key)) and time.time() < known[1]:
         return known[0]

@@ -1,4 +1,8 @@
-"""Seals the values of a new row that a codec of this process names. An outbox has no client."""
+"""Encrypts ("seals") the variables of a new outbox row, so that the table has no secrets.
+
+An outbox has no client from which to take a payload codec. So each codec of the process registers
+here, with the names of the variables that it encrypts.
+"""
 
 from typing import TYPE_CHECKING
 lazy from collections.abc import Iterable, Iterator
@@ -22,7 +26,7 @@ def offer_codec(codec: Codec, sealed_names: Iterable[str]) -> None:
 
 
 def codec_for(variables: str) -> Codec | None:
-    """Return the codec that names a plain value of this JSON. Raise if there are several."""
+    """Return the codec that must seal a member of this JSON. Raise if there are several."""
     found = _plain_names_in(load_variables(variables)) if _codecs else ()
     names = [name for name in found if name.lower() in _codecs]
     codecs = {_codecs[name.lower()] for name in names}

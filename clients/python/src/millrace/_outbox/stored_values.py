@@ -1,4 +1,9 @@
-"""A sweep asks the cluster, so it must hear of the objects that a waiting row refers to."""
+"""Protects offloaded values that only an outbox row refers to.
+
+The payload codec moves large values to an object store. Its garbage collection, `millrace sweep`,
+asks only the cluster which objects are needed, and does not see the outbox table. So a new row
+leaves a marker in the store, after which a sweep insists on being given the rows.
+"""
 
 import functools
 import logging
@@ -11,7 +16,7 @@ from millrace._unopened import MEMBER
 
 _REFERENCE = re.compile(r'"object":"([0-9a-f]{32})"')
 _OBJECTS_MAX = 10_000
-"""An outbox finds the stores of so many objects that `Codec.encode` has returned last."""
+"""How many of the objects that `Codec.encode` has most recently returned are remembered."""
 
 _markers: OrderedDict[str, Callable[[], None]] = OrderedDict()
 _lock = threading.Lock()

@@ -1,4 +1,8 @@
-"""The table, and what its rows may hold."""
+"""The PostgreSQL table of the transactional outbox, and the validation of its rows.
+
+The application inserts rows in its transaction. A relay claims (leases) committed rows, and tries
+to send them to the broker until they have taken effect.
+"""
 
 import re
 from typing import Any, NamedTuple
@@ -47,9 +51,12 @@ class Row(NamedTuple):
     tries: int
     age_ms: float
     unsure_ms: float | None
-    """For how long an earlier try may have taken effect; None if none has."""
+    """Time since the first unconfirmed try that may have taken effect; None if there is none."""
     lasting: int = 0
-    """1: the table notes that this try, and all unsure ones, have a lasting request id."""
+    """1 for a job that may be sent with a request id, which the broker remembers for 24 hours.
+
+    That requires that every earlier unconfirmed try had the request id too.
+    """
 
 
 def checked_options(kind: str, options: object) -> dict[str, Any]:
@@ -72,7 +79,11 @@ def checked_options(kind: str, options: object) -> dict[str, Any]:
 
 
 def is_known_by_tag(options: dict[str, Any]) -> bool:
-    """Return whether no id tells a repeat: it is freed, overridden, or optional in a sequence."""
+    """Return whether the job's id cannot reveal a repeat, so that the relay must tag the run.
+
+    A failed run frees its id, `ifExists` overrides the check of the id, and a run in a sequence
+    need not have an id.
+    """
     overrides: bool = options.get("ifExists", "keep") != "keep"
     return overrides or options.get("onExhausted") == "fail" or "sequence" in options
 
@@ -103,13 +114,13 @@ def check_run(options: dict[str, Any], own_tags: int = 0) -> None:
 
 
 def check_job_names(type: str, id: str) -> None:
-    """Raise INVALID_ARGUMENT for one that is too long."""
+    """Raise INVALID_ARGUMENT for a job type or id that is too long."""
     check_length("a job type", type, JOB_TYPE_LENGTH_MAX)
     check_length("an id", id, ID_LENGTH_MAX)
 
 
 def check_length(what: str, text: str, most: int) -> None:
-    """Raise INVALID_ARGUMENT."""
+    """Raise INVALID_ARGUMENT for a text with more than `most` UTF-16 units."""
     if (length := _length_of(text)) > most:
         raise invalid_argument(f"Expected {what} of at most {most} characters, but it has {length}")
 

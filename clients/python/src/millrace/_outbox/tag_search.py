@@ -1,6 +1,7 @@
-"""Looks for the run of a job whose earlier try no lasting request id covers.
+"""Searches by tag for the run (the enqueued job) that a try of an outbox row may have started.
 
-The broker had no room for that id, the try is more than a day old, or an old relay has made it.
+This is needed when the broker would not recognize a repeat by its request id: the broker was at its
+limit of request ids, the try is more than a day old, or a relay of an old release sent none.
 """
 
 from typing import TYPE_CHECKING, Any
@@ -18,7 +19,10 @@ if TYPE_CHECKING:
 async def has_started_run(
     connection: Connection, row: Row, options: dict[str, Any], limit: float
 ) -> bool:
-    """Answer for a job that was last sent when it became unsure. Raise if that is unknown."""
+    """Return whether the row has started a run. Raise if that cannot be known, or not yet.
+
+    `row.unsure_ms` must be the time since the row was last sent.
+    """
     tenant_id, unsure_ms = (
         options.get("tenantId", connection.settings.tenant_id),
         row.unsure_ms or 0,

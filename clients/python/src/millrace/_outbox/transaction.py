@@ -1,9 +1,9 @@
-"""Refuses a row outside of a transaction."""
+"""Checks that an outbox row is written inside a transaction. Otherwise it would commit at once."""
 
 from millrace.errors import invalid_argument
 
 TRANSACTION_ID = "SELECT pg_current_xact_id()::text"
-"""Two runs give the same id only in a transaction. Unlike a savepoint, it raises no error."""
+"""Gives the same id twice only in a transaction. Unlike a savepoint, it raises no error."""
 
 
 def check_transaction(first: object, second: object) -> None:

@@ -1,4 +1,7 @@
-"""The program of a child process. It runs the jobs of one handler, one after the other."""
+"""The main loop of a child process, for handlers that are registered with `process=True`.
+
+It receives jobs from the worker over a socket, and runs them one after the other.
+"""
 
 import asyncio
 import contextlib
@@ -64,7 +67,7 @@ class _RemoteLease:
         )
 
     def end(self, outcome: bytes) -> None:
-        """Send the last message. A thread that is left must not speak for the next job."""
+        """Send the outcome, and silence threads of this job that outlive its handler."""
         with self._lock:
             self.lost = "ended"
             self._channel.sendall(outcome)

@@ -22,7 +22,7 @@ _read_number = number_reader(is_exact=False)
 
 class _Pickler(pickle.Pickler):
     def persistent_id(self, value: object) -> str | None:
-        # The further digits of a plain float belong to its identity, which a pickle loses.
+        # Pickle a float's original digits. They are stored by object id, which a pickle loses.
         return digits_of(value) if type(value) is float else None
 
 
@@ -51,7 +51,7 @@ def _pickled(value: object) -> bytes:
 
 
 def _plain(value: object) -> object:
-    """Leave out the classes that JSON would lose too. A pickle cannot name a local one."""
+    """Replace objects by dicts and lists, since a locally defined class cannot be pickled."""
     if isinstance(value, Mapping):
         return {_plain(name): _plain(item) for name, item in value.items()}
     if isinstance(value, list | tuple):

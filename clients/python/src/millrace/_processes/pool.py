@@ -1,4 +1,8 @@
-"""The child processes of one task. Unlike those of `concurrent.futures`, one can end alone."""
+"""The child processes of one handler that is registered with `process=True`.
+
+Unlike in `concurrent.futures`, one process can be killed, as at a time-out, without breaking the
+pool.
+"""
 
 import asyncio
 import logging

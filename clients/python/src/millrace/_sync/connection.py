@@ -1,4 +1,8 @@
-"""Sends gRPC calls over blocking sockets. `Connection` decides when they are repeated."""
+"""The transport of `SyncClient`: sends gRPC calls over blocking sockets, without an event loop.
+
+A "link" is one HTTP/2 connection, and a "route" one address of a gateway. The base class
+`Connection` decides when calls are retried.
+"""
 
 import base64
 import concurrent.futures
@@ -114,7 +118,7 @@ class BlockingConnection(Connection):
         return await self._authorized(send, await self._metadata(limit), until)
 
     def _own_pool(self) -> Pool:
-        # uWSGI forks without Python's hooks, so only the process id tells.
+        # Return this process's pool. uWSGI forks without Python's hooks, so ids are compared.
         if (pool := self._pool).pid != os.getpid():
             pool = self._pool = Pool(self.settings)
         return pool
@@ -152,7 +156,7 @@ def _request(
 
 
 def _watched_link(pool: Pool, until: float) -> tuple[Route, Link]:
-    """Take a link whose waits end when its gateway falls silent: see `_silence.py`."""
+    """Take a link whose waits end if its gateway stops answering while another one answers."""
     route, link = pool.take(until)
     if len(pool.gateways) > 1:
         link.on_silence = functools.partial(_check_silence, pool, route)

@@ -1,4 +1,7 @@
-"""HPACK (RFC 7541) without a dynamic table, so that equal blocks are converted only once."""
+"""HTTP/2 header compression (HPACK, RFC 7541), for the blocking transport of `SyncClient`.
+
+It uses no dynamic table. A block then does not depend on earlier ones, and can be cached.
+"""
 
 import functools
 

@@ -1,4 +1,4 @@
-"""HTTP/2 (RFC 9113) on a plain socket, with one request at a time.
+"""HTTP/2 (RFC 9113) on a plain socket for `SyncClient`, with one request at a time.
 
 gRPC's own library has native threads, which block gevent and do not survive a fork. A socket of
 the standard library cooperates with every server.
@@ -34,7 +34,7 @@ _FRAME_BYTES_MAX = 16_384
 """Both sides take this much without a setting."""
 _FIRST_WINDOW_BYTES = 65_535
 _WINDOW_BYTES = 2**30
-"""What the server may send. Half of it exceeds any answer, so it is renewed only between them."""
+"""The receive window. No answer fills half of it, so it is renewed only between requests."""
 _HEADER_BYTES_MAX = 1024 * 1024
 """Of all header blocks of an answer."""
 _READ_BYTES_MAX = 65_536
@@ -73,7 +73,7 @@ class Link:
         """Take a socket over, and wait for the settings of the server."""
         self._socket = connected
         self.on_silence: Callable[[float], None] | None = None
-        """Gets `until` after each `SILENCE_MAX` seconds of a wait, which its OSError ends."""
+        """Is called with `until` after each `SILENCE_MAX` of a wait. Its OSError ends the wait."""
         self._unsent, self._unread = bytearray(_PREFACE), b""
         self._stream = -1
         self._response: Response | None = None
@@ -96,7 +96,7 @@ class Link:
             raise
 
     def close(self) -> None:
-        """Close the socket without GOAWAY, so that a forked child leaves that of its parent."""
+        """Close the socket without GOAWAY, which from a forked child would end the parent's too."""
         self._socket.close()
 
     def is_usable(self, until: float) -> bool:
@@ -119,9 +119,10 @@ class Link:
     def parts(
         self, fields: Fields, body: bytes, bytes_max: int, until: Callable[[], float]
     ) -> Iterator[Response]:
-        """Do the same, and give the answer whenever it may have grown. Its body may be taken.
+        """Send a request, and yield the response whenever it may have grown.
 
-        A stream that has used up its window falls silent, so its reader opens another.
+        The caller may remove bytes from its body. A stream that has used up the receive window
+        stalls, and its reader must open another.
         """
         self._response = response = Response(bytes_max)
         self._stream = stream = self._stream + 2

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 _IDLE_LINKS_MAX = 32
 """Connections that are kept between calls. Each call that is under way has one of its own."""
 _AVOIDED_FOR = 60.0
-"""Seconds for which a gateway that has failed is tried last. Only a call could tell it is back."""
+"""Seconds for which a failed gateway is tried last. No background check notices its return."""
 
 
 @dataclass(eq=False)

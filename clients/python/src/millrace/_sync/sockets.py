@@ -1,4 +1,4 @@
-"""Opens the socket to a gateway, through the HTTP proxy that gRPC would use."""
+"""Opens the socket of a `SyncClient` to a gateway, through the HTTP proxy that gRPC would use."""
 
 import base64
 import ipaddress

@@ -1,4 +1,8 @@
-"""What a test answers in place of a broker."""
+"""Answers the durable operations of a handler in a unit test, in place of a broker.
+
+A handler records each step, sleep, wait and call as an entry of its job's journal. To "settle" an
+entry is to give it its result, which here comes from the test's callbacks and messages.
+"""
 
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -85,7 +89,7 @@ class Answers:
 
 
 def unanswered(entry: pb.NewEntry) -> pb.JournalEntry:
-    """Return an entry whose time is over."""
+    """Return the settled form of an entry whose sleep has ended or whose wait has timed out."""
     return pb.JournalEntry(kind=kind_of(entry), name=entry.name, occurrence=entry.occurrence)
 
 

@@ -1,4 +1,4 @@
-"""Gives one job to the runner of a real worker, whose calls go to a stand-in."""
+"""Runs one job through the real worker's `Runner` for a test, with a fake gateway."""
 
 import asyncio
 import base64

@@ -1,4 +1,7 @@
-"""Waits for idle workers, but not for a handler that a test blocks on purpose."""
+"""Lets `TestBroker.advance` wait until the workers are idle, before and after it moves the clock.
+
+It does not wait for a handler that a test blocks on purpose.
+"""
 
 import time
 from typing import TYPE_CHECKING

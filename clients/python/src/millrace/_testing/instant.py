@@ -1,4 +1,4 @@
-"""The durable steps of a job of `make_job`, which end at once."""
+"""The durable steps of a test job from `make_job`. Nothing is recorded, and nothing waits."""
 
 import asyncio
 import itertools

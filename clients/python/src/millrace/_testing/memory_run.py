@@ -1,4 +1,9 @@
-"""The broker's side of one run, in memory, for `run_handler`."""
+"""Plays the broker for one run (an enqueued job) in memory, for the test helper `run_handler`.
+
+It keeps the journal, in which the handler records its steps, sleeps, waits and calls. An entry is
+"open" until it is "settled" with its result. A job that only waits is "parked", and is then
+delivered again for a replay.
+"""
 
 import copy
 import time
@@ -42,7 +47,7 @@ _DELIVERIES_MAX = 1_000
 
 
 class MemoryRun:
-    """Its clock moves to the next end of an entry whenever the job is parked."""
+    """Whenever the job is parked, its clock jumps to the next end of a sleep or time-out."""
 
     def __init__(self, variables: str, answers: Answers) -> None:
         check_json("an input", variables)
@@ -51,7 +56,7 @@ class MemoryRun:
         self._journal = pb.JournalState()
         self._entries: dict[EntryId, pb.NewEntry] = {}
         self._open: dict[EntryId, int | None] = {}
-        """When each ends by itself."""
+        """The open entries, each with the time at which it ends by itself, if any."""
         self._decided: set[str] = set()
         """The races that have a winner."""
         self._now_ms = round(time.time() * 1_000)
@@ -193,7 +198,7 @@ class MemoryRun:
 
 
 def _as_answered(outcome: Outcome) -> Outcome | None:
-    """Return what a worker sends in the end, if the broker refuses the variables of this one."""
+    """Return the outcome, or the failure that replaces it if the broker refuses its variables."""
     try:
         check_json("a result", outcome.variables)
     except MillraceError as error:

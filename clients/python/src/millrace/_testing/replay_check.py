@@ -1,4 +1,8 @@
-"""Replays the journals of open runs without any effect, for `check_replay`."""
+"""Implements `check_replay`, which tests new handler code against unfinished runs.
+
+It fetches the journal of each run (the record of its durable steps), and replays the handler
+against it. No step runs, and nothing is written.
+"""
 
 import asyncio
 import contextlib
@@ -85,7 +89,7 @@ async def _job_of(client: Client, run: pb.Run) -> ActivatedJob | None:
 
 
 class _ReadOnly:
-    """Passes on only the reading of outcomes, and drops reports and the end of the job."""
+    """A gateway that only lets a replay read the results of `call_all`, and drops all writes."""
 
     def __init__(self, client: Client) -> None:
         self._connection = client._connection
@@ -108,7 +112,8 @@ async def problem_of(
     """Return why a worker would stop this job. The replay has `limit` seconds."""
 
     async def attempt(job: Job[Any]) -> None:
-        # How it ends behind its journal is no departure, and a codec must store nothing.
+        # Only a mismatch with the journal counts, not how the handler ends after it. Its result is
+        # dropped, so that a codec stores nothing.
         with contextlib.suppress(Exception):
             await attempts(handler, None)(job)
 
@@ -129,5 +134,5 @@ async def problem_of(
         return None
     if client._codec is None:
         return outcome.message
-    # The runner has redacted it, and perhaps sealed it.
+    # The worker has redacted the message, and may have encrypted it.
     return await in_own_thread(client._codec.decode_text, outcome.message)

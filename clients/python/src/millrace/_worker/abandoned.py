@@ -1,4 +1,7 @@
-"""Handlers that still run although their attempt has ended."""
+"""Handlers that ignore their cancellation, and still run although their attempt has ended.
+
+The worker goes on without them. Each job holds a "credit", one of the worker's concurrency slots.
+"""
 
 import asyncio
 import logging
@@ -19,7 +22,11 @@ _tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
 
 
 class Abandoned:
-    """Limits the threads that a worker has given up. As many as it has credits need none."""
+    """Limits abandoned threads.
+
+    Up to `max_jobs` of them may run without a credit. Each further one keeps its job's credit until
+    it returns, so that the number of threads stays bounded.
+    """
 
     def __init__(self) -> None:
         self._threads: set[asyncio.Future[Any]] = set()

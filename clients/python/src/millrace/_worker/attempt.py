@@ -1,4 +1,12 @@
-"""One run of a handler for a job. It ends once, by the rules of the worker protocol."""
+"""One attempt: one call of a handler for a job, with its time-out and its cancellation.
+
+An attempt is "signalled" when its job is lost or its time is over: an async handler is cancelled,
+and a thread finds `job.lost` set. The outcome of a handler that has seen the signal does not count,
+since it may have stopped halfway. A handler that does not stop is abandoned.
+
+A handler with durable steps records them in the job's journal. While it only waits, the job is
+"parked": the handler ends, and is replayed from the journal later.
+"""
 
 import asyncio
 import contextlib
@@ -103,7 +111,7 @@ class Attempt:
 
     @property
     def is_parked(self) -> bool:
-        """Whether the handler is stopped, and a later run goes on from its journal."""
+        """Whether the handler is stopped only to be replayed from its journal later."""
         held = self._held
         if held.journal is None or held.is_parked:
             return held.is_parked
@@ -112,7 +120,7 @@ class Attempt:
         return held.lost in {"closing", "ended"} and not is_final
 
     def operations(self, job: Job[Any]) -> BaseOperations:
-        """Return the durable steps of this run. Any thread may call this."""
+        """Return the durable steps of this attempt. Any thread may call this."""
         with _first_use:
             if self._steps is None:
                 if self._is_over or self._reason is not None:
@@ -126,7 +134,7 @@ class Attempt:
             reporter.report(done, of, message)
 
     async def emit(self, name: str, data: object) -> None:
-        """Add output, unless a replay only says it again. Any loop may await this."""
+        """Add output, unless a replay is repeating earlier output. Any loop may await this."""
         held = self._held
         if running_loop() is not held.runner.loop:
             await in_loop(held.runner.loop, self.emit(name, data))
@@ -154,7 +162,7 @@ class Attempt:
         asyncio.run_coroutine_threadsafe(self.emit(name, data), loop).result()
 
     def add_line(self, level: int, text: str) -> None:
-        """Add a line to the log of the job, unless a replay only says it again."""
+        """Add a line to the job's log. A replay repeats only its warnings and errors."""
         if self._steps is None:
             is_new = JOURNAL_HEADER not in self._held.wire.customHeaders
         else:
@@ -203,7 +211,7 @@ class Attempt:
         return result
 
     def _steps_to_end(self, job: Job[Any]) -> Operations | None:
-        """Return the steps. A handler that has made none may still owe undos."""
+        """Return the steps. A handler that made none may still have to undo journaled ones."""
         if (
             self._steps is None
             and self._reason is None
@@ -237,7 +245,7 @@ class Attempt:
             with self._scope:
                 return await resolved(handler, job)
         finally:
-            # The cancellation of the job's task has gone through the handler.
+            # If the job was lost meanwhile, the handler has seen the cancellation of its task.
             self._was_told |= not was_lost and self._held.lost is not None
 
     async def _watch(self, work: asyncio.Future[Any]) -> Any:
@@ -265,7 +273,8 @@ class Attempt:
         if not work.done():
             self.abandon()
         if work is self._thread and self._reason == "ended" and not self._was_told:
-            # The job goes on without it, but work that outlasts its last lease must count.
+            # The lease has ended, and the job is settled without this thread. Still wait for its
+            # result: otherwise work that always outlasts its lease would never complete.
             await self._until_timeout(work)
             if work.done():
                 return work.result()
@@ -305,14 +314,14 @@ class Attempt:
         else:
             held.has_finished = is_finished
             if isinstance(error, asyncio.CancelledError):
-                # Threads that the handler has started may still ask.
+                # Set a reason, because threads that the handler has started may still read `lost`.
                 self._reason = "timeout"
 
 
 def attempts(
     handler: Callable[..., Any], timeout: float | None
 ) -> Callable[[Job[Any]], Awaitable[Any]]:
-    """Return the innermost step of a job type: each call of it is one attempt."""
+    """Wrap a handler as the innermost link of the interceptor chain. Each call is an attempt."""
     is_plain = not is_async(handler)
     parameters = parameters_of(handler)
 

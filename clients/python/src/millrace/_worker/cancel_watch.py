@@ -1,7 +1,7 @@
-"""Notices of cancelled jobs for a worker that polls or uses push.
+"""Tells a worker that polls or uses Zeebe's push stream when one of its jobs is cancelled.
 
-The broker frees the slot of a limit at once, so a handler that learned of it only at its next
-renewal would run beside the next job.
+Under a concurrency limit, the broker starts the next job as soon as one is cancelled. A handler
+that learned of the cancellation only at its next lease renewal would run beside that job.
 """
 
 import asyncio
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class CancelWatch:
-    """A job stream without credits. It carries no outcomes, and renewals make up for its faults."""
+    """A job stream that asks for no jobs. If it fails, lease renewals still find cancellations."""
 
     def __init__(self, connection: Connection, runner: Runner, worker: str) -> None:
         self._connection = connection
@@ -77,7 +77,10 @@ class CancelWatch:
 
 
 class _Watcher:
-    """Notices go on after `unsubscribe`, which keeps the stream out of the list of workers."""
+    """Subscribes and at once unsubscribes.
+
+    The broker still sends the notices, but does not list the stream as a worker.
+    """
 
     def __init__(self, stream: JobStream, request: pb.Subscribe) -> None:
         self.request = request

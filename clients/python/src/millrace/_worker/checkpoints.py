@@ -1,4 +1,8 @@
-"""Writes the checkpoints of one job, in their order and before its outcome."""
+"""Writes the checkpoints of one job to the broker, in their order and before its outcome.
+
+A checkpoint is a set of variables that a handler saves with `job.progress` for its next attempt.
+"Output" is what the handler emits with `job.emit`, and must keep its order with the checkpoints.
+"""
 
 import asyncio
 import logging
@@ -38,14 +42,15 @@ class Checkpoints:
         self._held = held
         self._saved: dict[str, Any] = {}
         self._waiting: dict[bool, dict[str, Any]] = {}
-        """Those of a step are kept apart, under True."""
+        """The unwritten variables, by whether they were saved inside a durable step."""
         self._writing: asyncio.Task[None] | None = None
         self._outputs = 0
         """How many outputs precede the latest checkpoint."""
         self.pending: tuple[int, asyncio.Event] | None = None
-        """The same for the one whose turn it is, and its end. Later output waits for that.
+        """For the checkpoint being written: how many outputs precede it, and its end.
 
-        A checkpoint keeps the output that the broker has by then.
+        Later output waits for that end, because a checkpoint covers all output that the broker has
+        when it arrives.
         """
 
     def add(self, text: str, *, in_step: bool = False) -> None:

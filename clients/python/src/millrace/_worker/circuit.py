@@ -1,4 +1,9 @@
-"""The circuit breaker: jobs keep their attempts while their handler keeps failing."""
+"""The circuit breaker: a worker stops taking jobs of a type while too many of them fail.
+
+So the jobs keep their attempts during an outage. The "gate" of a job type switches its fetching on
+and off. `CircuitTriage` decides which failures count, and postpones (gives back) jobs to find a
+good one for the trial.
+"""
 
 import asyncio
 import logging

@@ -1,16 +1,22 @@
-"""Tells bad jobs from a broken service, by the rule of docs/reference/circuit-breaker.md."""
+"""Helps the circuit breaker to tell bad jobs from a broken service.
+
+A job that has failed before may itself be the cause, so only first failures count. For the trial of
+a half-open circuit, a "search" picks a job with the fewest failures. A worker cannot look into the
+broker's queue, so the search postpones jobs to see those behind them. Every third search is "deep":
+it also looks for the newest such job. The rules are in docs/reference/circuit-breaker.md.
+"""
 
 from dataclasses import dataclass
 
 _REMEMBERED_JOBS_MAX = 10_000
-"""Failed jobs, for brokers that count no attempts. One more, and all are forgotten."""
+"""Failed jobs to remember, for brokers that count no attempts. Beyond it, all are forgotten."""
 _SKIPPED_JOBS_MAX = 500
-"""Jobs without a failure that a search postpones. The next one is the trial."""
+"""How many jobs without a failure a search postpones at most. The next one is the trial."""
 _DEEP_TRIAL_INTERVAL = 3
 """One trial in so many is the newest job, because bad ones may fill the head of the queue."""
 _PASS_MS_MIN = 1_000
 _REACH_FACTOR, _STRETCH_MAX = 4, 10
-"""A deep pass takes so many times the reach, up to so many short passes."""
+"""A deep pass lasts 4 times `_reach_ms`, but at most as long as 10 ordinary passes."""
 _STREAK_MIN = 3
 """Failures in a row after which retries yield to other jobs."""
 _SERIAL_MASK = (1 << 51) - 1
@@ -40,11 +46,13 @@ class CircuitTriage:
         self._search: _Search | None = None
         # Until then, a job that has never failed restarts the search.
         self._restarts_until_ms: int | None = None
-        # Jobs that a successful trial has overtaken are excused during so many first attempts.
+        # If a successful trial has skipped older jobs, these are probably bad. Their failures do
+        # not count during the next `_excuses` first attempts.
         self._excuses = self._excused_below = 0
-        # The longest time that a first pass has needed for retries and known jobs.
+        # The longest time that a first pass has needed to get past retries and jobs that it had
+        # seen before, and the serial number of the newest job seen.
         self._reach_ms = self._newest_known = 0
-        # None after a counted failure, until the next retry begins to yield.
+        # Until when retries are postponed. None after a counted failure, until the next retry.
         self._yields_until_ms: int | None = 0
 
     def yield_ms(self, key: int, attempt: int, now_ms: int) -> int:
@@ -61,7 +69,8 @@ class CircuitTriage:
         is_deep = (self._failed_trials + 1) % _DEEP_TRIAL_INTERVAL == 0
         short_ms = min(self._open_ms, max(_PASS_MS_MIN, self._open_ms // 10))
         if failures == 0 and (not is_deep or self._was_trial_retry):
-            # This trial may decide nothing, and must not use up the pass for the jobs behind it.
+            # This trial may end without a decision. Restart the search, so that its time is not
+            # used up for the jobs behind this one.
             if self._restarts_until_ms is None:
                 self._restarts_until_ms = now_ms + _STRETCH_MAX * short_ms
             if now_ms < self._restarts_until_ms:
@@ -87,7 +96,7 @@ class CircuitTriage:
         return 0 if is_best or elapsed_ms >= 2 * pass_ms else pass_ms
 
     def record(self, key: int, attempt: int, *, has_failed: bool) -> bool:
-        """Note the end of a job that is no trial. Return whether it belongs into the window."""
+        """Record the end of a job that is no trial. Return whether the circuit counts it."""
         is_first = self._remember(key, attempt, has_failed=has_failed) == 0
         is_excused = self._excuses > 0 and key & _SERIAL_MASK < self._excused_below
         if is_first and self._excuses > 0:

@@ -1,4 +1,7 @@
-"""What the sources of jobs have in common."""
+"""What all job sources of a worker share. A source fetches jobs: by a stream or by polls.
+
+It may request only as many jobs as it has "credits", the worker's free concurrency slots.
+"""
 
 import asyncio
 from dataclasses import dataclass, field, replace
@@ -51,14 +54,14 @@ class SourceContext:
     cancel_watch: CancelWatch | None = None
     """None when the source itself brings the notices of cancelled jobs."""
     session_wait: float | None = None
-    """Job sessions carry the job stream: by polls of this length, or with 0 by push."""
+    """If set, the job stream is emulated by long polls of this length, or with 0 by push."""
 
     def with_own_stop(self) -> SourceContext:
         """Return the same with another `stop`."""
         return replace(self, stop=Stop())
 
     async def until_wanted(self, job_type: JobType, stop: Stop) -> bool:
-        """Wait while the gate of a job type is closed. Return False after `stop`."""
+        """Wait while a job type is paused or its circuit is open. Return False after `stop`."""
         while job_type.gate.is_closed and not stop.is_set:
             self.health.unserved.pop(job_type.name, None)
             changed = asyncio.Event()
@@ -68,7 +71,7 @@ class SourceContext:
 
     def deliver(self, job_type: JobType, demand: Demand, jobs: Sequence[ActivatedJob]) -> None:
         """Begin the jobs that have a credit, and give back the others."""
-        # A broker that gives tokens has job streams. Others are not asked for one.
+        # Only a broker that gives lease tokens can send notices of cancelled jobs.
         if self.cancel_watch is not None and jobs and jobs[0].jobLeaseToken:
             self.cancel_watch.add(job_type)
         expected = demand.receive(len(jobs), job_type.credits)

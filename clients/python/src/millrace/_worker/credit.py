@@ -1,4 +1,8 @@
-"""The credits of a worker. Each is the permission to send it one job."""
+"""The flow control of a worker. A credit is the permission to send it one job.
+
+A worker has `max_jobs` credits. Each is free, "requested" by a source (a poll or a stream) from the
+broker, or "held" by a job. The pool shares free credits fairly between the sources.
+"""
 
 import asyncio
 import heapq
@@ -40,7 +44,7 @@ class JobTypeCredits:
             self.on_release()
 
     def end_loan(self) -> None:
-        """Hold the credit again that a staying handler has released, even if none is free."""
+        """Take back a credit that a handler lent out during a wait, even if none is free."""
         self.held += 1
         self.pool.held += 1
 
@@ -131,7 +135,7 @@ class Demand:
 
 
 class CreditPool:
-    """Shares the credits between the job types. Only the end of a loan takes more than `max`."""
+    """Shares the credits between the job types. Only `end_loan` can exceed `max`."""
 
     def __init__(self, maximum: int) -> None:
         self.max = maximum

@@ -1,4 +1,8 @@
-"""Gives a run the options of its task's job definition that it lacks, and warns of other ones."""
+"""Applies the options of a worker's `JobDefinition` to the runs (enqueued jobs) that it receives.
+
+An option that the producer has left unset is taken from the definition. One that the producer has
+set differently stays, and causes a warning.
+"""
 
 import logging
 from typing import TYPE_CHECKING, Any
@@ -20,7 +24,7 @@ _MESSAGE = (
 
 
 def supply_options(definition: JobOptions, wire: ActivatedJob) -> None:
-    """Count with the definition now. The broker takes it over only with the first failure."""
+    """Apply the definition locally. The broker learns of it only with the first failure."""
     if definition.attempts is not None and wire.runUnsetOptions & _UNSET_ATTEMPTS:
         wire.retries, wire.runAttempts = min(wire.retries, definition.attempts), definition.attempts
     if definition.on_exhausted is not None and wire.runUnsetOptions & _UNSET_END:
@@ -35,7 +39,7 @@ def defined_backoff(
 
 
 def write_definition(definition: JobOptions, message: DefinedOptions) -> None:
-    """Fill in the options that a failure offers to its run."""
+    """Fill in the options that are sent with a failure, for the broker to adopt."""
     if definition.attempts is not None:
         message.attempts = definition.attempts
     if definition.backoff is not None:
@@ -46,7 +50,7 @@ def write_definition(definition: JobOptions, message: DefinedOptions) -> None:
 
 def check_definition(definition: JobOptions, wire: ActivatedJob, reported: set[str]) -> None:
     """Warn of each differing option that is not in `reported`, and add it there."""
-    # The job of a process lacks the field.
+    # Only runs have this field. The job of a BPMN process has no such options.
     if not wire.HasField("runFailsWhenExhausted"):
         return
     on_exhausted = "fail" if wire.runFailsWhenExhausted else "incident"

@@ -95,6 +95,8 @@ class _JobThread(concurrent.futures.ThreadPoolExecutor):
 
 @contextlib.contextmanager
 def _own_thread() -> Iterator[None]:
+    # Give `sync_to_async` a thread for this job alone, and do not wait for it at the end.
+    #
     # `async with ThreadSensitiveContext()` would wait for a query that a time-out has given up.
     asgiref = sys.modules["asgiref.sync"]
     context, thread = asgiref.ThreadSensitiveContext(), _JobThread()

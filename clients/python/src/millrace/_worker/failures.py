@@ -1,4 +1,4 @@
-"""Finds the error that counts in an exception group, such as that of `asyncio.TaskGroup`."""
+"""Reads a handler's exception: which error of a group decides, and its retries and backoff."""
 
 import logging
 import math

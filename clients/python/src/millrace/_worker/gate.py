@@ -1,4 +1,7 @@
-"""Whether the jobs of one type are wanted. A pause or an open circuit keeps them at the broker."""
+"""The switch that says whether a worker fetches the jobs of one type.
+
+A pause or an open circuit breaker closes it, so that the jobs stay at the broker.
+"""
 
 import asyncio
 from contextlib import ExitStack, contextmanager

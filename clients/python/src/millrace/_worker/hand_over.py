@@ -1,4 +1,4 @@
-"""Prepares a job that another program will end."""
+"""Hands over a job whose handler has returned `CompleteLater`, for another program to end."""
 
 import asyncio
 from typing import TYPE_CHECKING
@@ -17,7 +17,10 @@ _CALL_MAX = 2.0
 
 
 async def hand_over(connection: Connection, held: HeldJob) -> None:
-    """Tell the broker, and outwait a renewal, which could shorten the last lease."""
+    """Tell the broker, and wait for a lease renewal that is under way.
+
+    That renewal could otherwise overwrite the lease that the other program is about to get.
+    """
     if token := held.wire.jobLeaseToken:
         request = pb.HandOverJobRequest(job_key=held.wire.key, lease_token=token)
         try:

@@ -1,4 +1,8 @@
-"""Whether the cluster answers. After a failure, one caller probes it for all."""
+"""Tracks whether the cluster answers a worker.
+
+While the cluster is down, the loops that fetch jobs wait here. One of them at a time may make its
+call as a probe, with backoff, so that they do not all retry.
+"""
 
 import asyncio
 import logging

@@ -1,4 +1,7 @@
-"""What a worker knows of a job type, and of a job that it holds."""
+"""What a worker knows of a job type, and of a job that it holds.
+
+A held job has a lease from the broker, and uses one "credit", a concurrency slot of the worker.
+"""
 
 import asyncio
 import copy
@@ -67,7 +70,7 @@ class JobType:
     differing_options: set[str] = field(default_factory=set)
 
     def admit(self, held: HeldJob) -> GivenBack | None:
-        """Return how a job goes back, or None if it may begin, perhaps as the circuit's trial."""
+        """Return the outcome that gives a job back, or None if its handler may begin."""
         if self.gate.is_closed:
             return GivenBack()
         return None if self.circuit is None else self.circuit.admit(held)
@@ -146,13 +149,13 @@ class HeldJob:
         self.renews = job_type.renews
         self.is_renewing = False
         self.current: Attempt | None = None
-        """The latest run of the handler."""
+        """The latest attempt, which is one call of the handler."""
         self.has_finished = False
-        """Whether that run has a result or a BPMN error, and was not told to stop."""
+        """Whether that attempt has a result or a BPMN error, and was not told to stop."""
         self.blocking: asyncio.Future[Any] | None = None
         """An abandoned thread, or `on_failure`. It keeps the credit of the job."""
         self.stayed = 0.0
-        """For how long its handler has stayed since it last lent its slot."""
+        """Time that its handler has waited in memory for steps, since it last lent out its slot."""
         self.time_spent = 0.0
         """How much of the next attempt's time-out the codec has used."""
         self.is_long = False
@@ -161,12 +164,12 @@ class HeldJob:
 
     @property
     def is_parked(self) -> bool:
-        """Whether the broker has parked the job."""
+        """Whether the broker has taken the job back until a durable sleep, wait or call ends."""
         return self.journal is not None and self.journal.is_parked
 
     @property
     def last_wire(self) -> ActivatedJob:
-        """The job with the lease token for a command that ends the attempt."""
+        """The job for sending its outcome. The token's suffix reports an unrecorded step."""
         if self.journal is None or not self.journal.unrecorded:
             return self.wire
         wire = copy.copy(self.wire)
@@ -181,7 +184,7 @@ class HeldJob:
         return int(count) if count and count.isdecimal() else 1
 
     def backoff(self, retries_left: int) -> Duration:
-        """Return the wait after a failure. A stored backoff takes the place of the default."""
+        """Return the wait after a failure: 0 if the broker applies the job's own backoff."""
         policy = self.job_type.backoff
         is_stored = broker_header(self.wire.customHeaders, BACKOFF_HEADER) is not None
         if policy is default_backoff and is_stored and retries_left < self.wire.retries:

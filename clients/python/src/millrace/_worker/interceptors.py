@@ -1,4 +1,4 @@
-"""Runs interceptors. One that calls the next step again begins a new attempt."""
+"""Runs a worker's interceptors. One that calls `call_next` again begins a new attempt."""
 
 import copy
 from typing import TYPE_CHECKING, Any
@@ -22,7 +22,7 @@ def intercept(interceptor: Interceptor, call_next: CallNext, job: Job[Any]) -> A
 
 
 class _Calls:
-    """The calls of the next step by one run of an interceptor.
+    """The calls of `call_next` that one interceptor makes for one job.
 
     The first gets the job itself. Later ones get its variables as they were before the first, with
     what the interceptor has set since then, and with the checkpoints.

@@ -1,4 +1,8 @@
-"""Carries the messages of a job stream by long polls or push, without a bidirectional stream."""
+"""Emulates the bidirectional job stream with separate calls for sending and receiving.
+
+This "job session" serves workers with the source `poll` or `push`, as on networks without
+bidirectional streams. Offsets in the calls keep the messages in order.
+"""
 
 import asyncio
 import uuid
@@ -22,7 +26,7 @@ _TRIES_MAX = 64
 _LATE_MAX = 30.0
 """How much later than asked a gateway may answer, in seconds."""
 _CALL_BYTES_MAX = 1_000_000
-"""No message joins a call of this size, so that it stays below the 4 MB of a gateway."""
+"""A call takes no further message at this size, to stay below the gateway's 4 MB."""
 
 
 class JobSession:
@@ -33,7 +37,7 @@ class JobSession:
         self._wait = wait
         self._id = uuid.uuid4().hex
         self._gateway = PinnedGateway()
-        # Credits limit both queues.
+        # Neither queue needs a bound, because the worker's concurrency limits the messages.
         self._incoming: asyncio.Queue[WorkResponse | MillraceError] = asyncio.Queue()
         self._outgoing: asyncio.Queue[WorkRequest | None] = asyncio.Queue()
         self._received = 0

@@ -1,4 +1,9 @@
-"""The job stream of Millrace, kept open, with a subscription for each job type."""
+"""Keeps Millrace's bidirectional job stream open, with a subscription for each job type.
+
+The broker sends one job for each "credit" (free slot) that the worker grants. The subscriptions of
+a stream can share their credits in a "pool", and a `Window` then enforces a type's own limit. A
+"job session" emulates the stream with separate calls.
+"""
 
 import asyncio
 import contextlib
@@ -115,7 +120,8 @@ async def _run_stream(
 ) -> MillraceError | None:
     """Fetch jobs until the stream ends. After the stop, it still carries outcomes."""
     first = job_types[0].credits
-    # A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
+    # A single type has nothing to share, but gains from a pool too: the broker then activates the
+    # next jobs in the same commit as the outcomes.
     is_pooled = len(job_types) > 1 or first.max >= first.pool.max
     pool = StreamPool(stream, first.pool) if is_pooled else None
     subscriptions = [_Subscription(context, stream, job_type, pool) for job_type in job_types]
@@ -164,7 +170,8 @@ class _Subscription:
         self._credits: StreamCredits | None = None
         self._window: Window | None = None
         self._state: Literal["opening", "open", "closing", "closed"] = "opening"
-        # Also a paused type begins so: a stream without any answer counts as broken.
+        # Even a paused type subscribes at first, because a stream that gets no answer at all counts
+        # as broken.
         self._number = stream.subscribe(self)
 
     @property

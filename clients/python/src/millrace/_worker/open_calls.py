@@ -1,4 +1,8 @@
-"""Ends polls and push streams. A job that is sent to a cancelled call stays leased to nobody."""
+"""Ends a worker's polls and push streams gently.
+
+The broker may already have leased jobs that are still in a call's buffers. Cancelling the call
+would drop them, and they would stay leased to nobody. So a call is read until it is quiet.
+"""
 
 import asyncio
 from contextlib import contextmanager
@@ -19,7 +23,7 @@ _QUIET_STEPS = 10
 _GRACE_STEPS_MAX = 40
 """It is cancelled after so many steps even if jobs keep coming."""
 _LONG_GRACE_STEPS_MAX = 200
-"""The same when no drain waits for it, and a pause has filled the buffers."""
+"""That limit if no drain is waiting, since a pause may have filled the buffers."""
 _NOTICE_STEPS = 5
 """Steps for a cancellation to reach the gateway."""
 
@@ -87,6 +91,6 @@ class OpenCalls:
             call.has_ended = True
 
     async def none_stopping(self) -> None:
-        """Wait for the calls that stop. The gateway would send them a job that returns sooner."""
+        """Wait for the calls that are ending: they could get a job that is given back now."""
         if self._stopping:
             await asyncio.wait(self._stopping)

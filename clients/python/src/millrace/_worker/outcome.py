@@ -1,4 +1,8 @@
-"""How a job ends. Each outcome can be sent over the job stream, and as a call of its own."""
+"""The outcomes of a job, and how a handler's result or exception becomes one.
+
+Each outcome can be sent over the job stream, or as a call of its own. A "run" is an enqueued job,
+as opposed to a task of a BPMN process. A codec encrypts ("seals") values.
+"""
 
 import traceback
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
@@ -129,7 +133,7 @@ class Failed:
 
     metric: ClassVar[str] = "failed"
     definition: JobOptions | None = None
-    """That of the task, if the run lacks options."""
+    """The worker's job definition, from which the broker takes the options that a run lacks."""
 
     def __init__(
         self,
@@ -255,7 +259,7 @@ class HandedOver(Extended):
 
 
 def _checked(outcome: Outcome) -> Outcome:
-    """Raise here what would be raised in the stream that all jobs share, such as an overflow."""
+    """Encode the outcome once, so that an error such as an overflow cannot break the stream."""
     outcome.write(pb.Outcome())
     return outcome
 
@@ -298,7 +302,7 @@ def wait_by(policy: BackoffPolicy, retries_left: int) -> float:
 
 
 def named(result: object, held: HeldJob) -> object:
-    """Name a result that is no object. That of a run joins no variables, so any name will do."""
+    """Prepare a result for the broker. A run's result that is no object is wrapped in one."""
     if type(result) is dict or isinstance(result, CompleteLater):
         return for_run(result, held) if type(result) is dict else result
     if isinstance(result, NeedsCodec):  # Only its content says whether it needs a name.
@@ -307,7 +311,8 @@ def named(result: object, held: HeldJob) -> object:
     is_run = job.elementId == "job" and job.bpmnProcessId.startswith("job.")
     if not is_run:
         return result
-    # The caller of a run of format 0 may have an old SDK, which knows no record of the kind.
+    # The caller of a run that an old release has started may not know the member `millrace:kind`,
+    # which marks a wrapped result.
     return as_variables(result) if is_of_old_run(job) else as_stored(result)
 
 
@@ -327,7 +332,7 @@ def of_result(result: object) -> Outcome:
 
 
 def of_returned(result: object, held: HeldJob) -> Outcome:
-    """Do the same with its name. Raise only what fails the job for good."""
+    """Return the outcome of a result after `named`. Raise only what fails the job for good."""
     try:
         return of_result(named(result, held))
     except BaseException as error:
@@ -345,7 +350,7 @@ def unwritable_result(error: BaseException) -> RetryableError:
 
 
 def redacted(outcome: Outcome | None, codec: Session | None) -> Outcome | None:
-    """Take the sealed values that a job has opened out of the texts of its outcome."""
+    """Remove the values that a job has decrypted from its error message and stack trace."""
     if codec is not None and isinstance(outcome, Failed | ErrorThrown):
         outcome.message = codec.conceal(outcome.message)
         if isinstance(outcome, Failed):

@@ -1,4 +1,8 @@
-"""Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output"."""
+"""Sends the output that a handler emits with `job.emit` to the broker, in order and in batches.
+
+A retried attempt or durable step emits its output again. Each output therefore carries the name of
+its step and a "repetition" number. See "Output" in docs/reference/worker-protocol.md.
+"""
 
 import asyncio
 import contextlib
@@ -40,7 +44,7 @@ _NO_OUTPUT = "Expected a Millrace broker for job.emit, but this one keeps no out
 current_try: contextvars.ContextVar[RunningStep | None] = contextvars.ContextVar(
     "current_try", default=None
 )
-"""The try of a step that this code belongs to."""
+"""The try of a durable step in which the current code runs, if any."""
 
 
 def checked_output(name: str, data: object, held: HeldJob) -> pb.EmittedOutput:
@@ -78,10 +82,10 @@ class Output:
         self._of_try: WeakKeyDictionary[RunningStep, int] = WeakKeyDictionary()
 
     async def add(self, output: pb.EmittedOutput, attempt: object) -> None:
-        """Queue an output of a run of the handler. Raise NonRetryableError after a refusal."""
+        """Queue an output of an attempt. Raise NonRetryableError after a refusal."""
         if self._failure is None:
             if (step := current_try.get()) is not None:
-                # Its id is that of the job, its name, and a count.
+                # The id of a step is "<job id>:<name>:<count>".
                 output.step = step.id.removesuffix(":undo").partition(":")[2].rpartition(":")[0]
             output.repetition = min(OUTPUT_REPETITION_MAX, self._repetition_of(attempt, step))
             self._queue.append(output)
@@ -132,7 +136,7 @@ class Output:
             self._wake()
 
     async def _room(self) -> int:
-        """Return how many outputs the next call may have. None overtakes a checkpoint."""
+        """Return how many outputs the next call may have without overtaking a checkpoint."""
         while (checkpoints := self._held.checkpoints) is not None and checkpoints.pending:
             outputs, written = checkpoints.pending
             if outputs > self._offset:
@@ -165,7 +169,7 @@ class Output:
                 await self._stop_job()
 
     async def _stop_job(self) -> None:
-        """Raise an incident: `emit` has returned for what is lost, so the job must not go on."""
+        """Raise an incident: `emit` has already returned for the lost output."""
         held = self._held
         failed = Failed(f"Output of the handler was not stored: {self._failure}", retries=INCIDENT)
         method, request = failed.call(held.wire)

@@ -65,7 +65,7 @@ def parameters_of(handler: Callable[..., Any]) -> Parameters:
 
 
 async def load_stored(job: Job[Any], names: Iterable[str]) -> None:
-    """Load those of these variables that the codec has left in its store."""
+    """Load those of these variables that the payload codec has offloaded to an object store."""
     from millrace.codec import load  # noqa: PLC0415 - only a worker with a codec gets here
 
     wanted = {name: job.variables[name] for name in names if name in job.variables}

@@ -1,4 +1,8 @@
-"""Polls: the source that every broker offers."""
+"""Fetches jobs by long polls (`ActivateJobs`), which every broker offers.
+
+A poll asks for as many jobs as it gets "credits": free slots, which all job types of the worker
+share in a pool.
+"""
 
 import asyncio
 import logging
@@ -111,7 +115,7 @@ async def poll_once(
             _ACTIVATE, request, deadline=deadline, headers=job_type.attempt_rules
         )
         with context.runner.calls.reading(context.stop, call.cancel) as reading:
-            # The jobs of a message begin at once: their leases run while the gateway looks on.
+            # Begin each message's jobs at once: their leases run while the gateway looks for more.
             while (answer := await call.read()) is not grpc.aio.EOF:
                 reading.received()
                 received += len(answer.jobs)
@@ -134,7 +138,7 @@ def _end(
 ) -> PollEnd:
     metrics = job_type.metrics
     metrics.polls += 1
-    # A fault behind the first jobs will meet the next poll, too.
+    # A poll that brought jobs counts as a success. A lasting fault will fail the next poll.
     if error is None or end.jobs > 0:
         metrics.empty_polls += end.jobs == 0
         if context.stop.is_set and end.jobs == 0:

@@ -1,4 +1,8 @@
-"""Zeebe's job stream. It knows no credits, so the worker reads only while it has some."""
+"""Fetches jobs over Zeebe's push stream (`StreamActivatedJobs`).
+
+That stream has no flow control, so the worker reads it only while it has "credits" (free slots). It
+also delivers only new jobs, so polls fetch the backlog.
+"""
 
 import asyncio
 import logging
@@ -100,7 +104,7 @@ async def _run_stream(context: SourceContext, job_type: JobType) -> MillraceErro
         fetchVariable=job_type.fetch,
         tenantIds=job_type.tenant_ids,
     )
-    # Credits that are not used come back at once, because the broker does not know them.
+    # The broker does not know these credits, so another source can take unused ones at once.
     demand = Demand(job_type.credits)
     demand.take_back = demand.cancel
     lag = PushLag(job_type.lease, context.stop.set)

@@ -1,7 +1,7 @@
 """Notices when jobs may have waited in the buffers of a push stream for much of their lease.
 
-Nobody renews those leases: their tokens would be out of date, and their lost leases would become
-incidents.
+The worker cannot renew the lease of a job that it has not read yet. Such leases would expire, and a
+job that loses too many leases fails. So the caller ends a stream that lags.
 """
 
 import asyncio
@@ -26,7 +26,11 @@ class PushLag:
         self._unread_max = lease * _UNREAD_SHARE_MAX
         self._on_lag = on_lag
         self._least = math.inf
-        """The least distance between the arrival of a job and its deadline: it has waited least."""
+        """The smallest value of arrival time minus deadline so far.
+
+        It belongs to the job that waited least, and converts a deadline into the local time at
+        which its job was pushed.
+        """
         self._pushed: float | None = self._loop.time()
         """When the last job was pushed. None when jobs have no lease tokens."""
 

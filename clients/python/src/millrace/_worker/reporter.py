@@ -34,7 +34,7 @@ _LINES_PER_CALL_MAX = 100
 _OUTAGES = ("UNAVAILABLE", "DEADLINE_EXCEEDED")
 """After these, the outcome could not be sent either."""
 _SEALED_BYTES_MAX = 400
-"""The envelope of a sealed text with so many bytes is not cut by the broker."""
+"""A text is cut to this many bytes before encryption, so that its ciphertext fits the limit."""
 _TEXT_MAX = 1_000
 """Characters of a text that the broker keeps. It marks one that is longer."""
 _COUNT_MAX = 2**53 - 1
@@ -141,7 +141,7 @@ class Reporter:
             self._plan()
 
     async def _call(self) -> None:
-        """Make one call. Lines stay until the broker has them, which knows them by the offset."""
+        """Make one call. Lines stay queued until confirmed, and `offset` reveals repeated ones."""
         wire = self._held.wire
         with self._lock:
             progress, now = self._progress, time.monotonic()

@@ -1,4 +1,10 @@
-"""Runs each job from its arrival until its outcome is settled."""
+"""Runs each job of a worker, from its arrival until the broker has confirmed its outcome.
+
+It calls the handler, renews the lease, and reports the outcome with retries. A job uses one
+"credit" (concurrency slot) until it is "settled", which means that the worker is done with it. A
+job is "lost" if it is cancelled (`gone`), its lease expires (`ended`), or the worker stops
+(`closing`). A "parked" job is back at the broker until a durable sleep, wait or call ends.
+"""
 
 import asyncio
 import contextlib
@@ -250,8 +256,8 @@ class Runner:
         if not held.is_same_job(wire):
             self.lose(held, "gone")
         if held.phase is Phase.REPORTING or held.lost is not None:
-            # A job that was failed may arrive again before the result of that command, and one
-            # that was lost while its handler still stops.
+            # The job begins again when this delivery is settled. A failed job can arrive before the
+            # confirmation of its failure, and a lost one while its handler is still stopping.
             held.redelivery = (wire, arrived)
         else:
             held.job_type.metrics.duplicates += 1
@@ -313,7 +319,8 @@ class Runner:
         held.outcome = outcome
         held.phase = Phase.REPORTING
         if not is_result and held.lost != "gone" and self.now() >= held.deadline:
-            # Without a lease token, only this keeps a failure from the attempt of another worker.
+            # Send no failure after the lease has ended. Without a lease token, it could fail the
+            # attempt of another worker.
             held.lost, outcome = "ended", None
         if outcome is None or held.lost == "gone":
             return self._finish(held, "gone", f"the lease is lost: {held.lost}")
@@ -393,7 +400,8 @@ class Runner:
             if failure.code == "NOT_FOUND":
                 self._health.reached()
                 if not held.wire.jobLeaseToken:
-                    # With a token, the answer may be about the earlier activation alone.
+                    # Forget a redelivery only without lease tokens. With a token, NOT_FOUND may
+                    # concern just the earlier delivery.
                     held.redelivery = None
                 is_done = maybe_written or isinstance(held.outcome, HandedOver)
                 return self._finish(held, "gone", failure.reason, is_likely_done=is_done)

@@ -1,7 +1,9 @@
-"""Keeps the running jobs of a worker to its `max`.
+"""Limits the running handlers of a worker to its `max`.
 
-Credits alone do that until a staying handler lends its own: when it goes on, the broker may still
-have that credit, or have sent a job for it.
+Normally "credits" do that: the broker sends a job only for a credit of the worker. But a handler
+may "stay" in memory during a short durable wait, to avoid a replay, and lends its credit to other
+jobs meanwhile. When it continues, the broker may have sent a job for that credit. So each handler
+also needs a slot, for which it may have to wait.
 """
 
 import asyncio
@@ -35,7 +37,7 @@ class Slots:
         self._arrived: dict[HeldJob, asyncio.Future[None]] = {}
 
     def take(self, held: HeldJob) -> bool:
-        """Take a slot if one is free. Nobody in line could have used it."""
+        """Take a slot if one is free. That is fair, since no waiting job could have used it."""
         credits = held.job_type.credits
         if len(self._taken) >= credits.pool.max or self._running[credits] >= credits.max:
             return False

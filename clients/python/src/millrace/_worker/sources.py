@@ -1,4 +1,8 @@
-"""Chooses where the jobs come from."""
+"""Chooses how a worker fetches jobs, and falls back to what the broker offers.
+
+The sources are Millrace's job stream, Zeebe's push stream, and polls. For `poll` and `push`, a "job
+session" is tried first, which emulates the job stream with separate calls.
+"""
 
 import asyncio
 import logging

@@ -1,4 +1,7 @@
-"""How long a job waits for the stores of its codec, before its handler and after it."""
+"""Time limits and retries for the payload codec's stores, before and after a job's handler.
+
+The codec calls a key store and an object store to decode the input and to encode the result.
+"""
 
 import asyncio
 import contextlib
@@ -22,7 +25,7 @@ _LAST_TRY_MAX = 0.5
 
 
 class NotStoredError(NonRetryableError):
-    """It ends in an incident: a retry would repeat finished work, and a failed run undo it."""
+    """Causes an incident. A retry would repeat finished work, and a failed run would undo it."""
 
 
 def time_limit(held: HeldJob) -> float | None:

@@ -1,4 +1,7 @@
-"""One job stream of `millrace.v1`: it brings jobs against credits and takes outcomes in batches."""
+"""One bidirectional job stream of `millrace.v1`.
+
+The worker grants "credits", and the broker sends one job for each. Outcomes go back in batches.
+"""
 
 import asyncio
 import logging
@@ -31,7 +34,7 @@ _FIRST_MESSAGE_TIMEOUT = 5.0
 _ACKNOWLEDGE_DELAY = 0.02
 """How long after its arrival a batch is acknowledged, in seconds.
 
-A message costs as much as several jobs, and most handlers that matter for this have ended by then.
+A message costs as much as several jobs, so batches share an acknowledgement.
 """
 _END_MAX = 1.0
 """Longest wait for missing results when the stream is to end, in seconds."""

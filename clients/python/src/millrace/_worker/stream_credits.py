@@ -1,4 +1,8 @@
-"""The credits that a job stream keeps at the broker: for one subscription, or in its pool."""
+"""Sends a worker's free credits over a job stream. The broker may send one job for each.
+
+The credits belong either to one subscription (a job type), or to the stream's pool, which its
+subscriptions share.
+"""
 
 import asyncio
 from typing import TYPE_CHECKING
@@ -95,7 +99,11 @@ class StreamPool:
 
 
 class Window:
-    """Keeps a pooled job type to its own `max`. These credits are not those of the worker."""
+    """Enforces the `max` of a pooled job type.
+
+    Each job of the type also uses a credit of its subscription. These credits are counted here,
+    apart from those of the worker.
+    """
 
     def __init__(
         self, stream: JobStream, number: int, credits: JobTypeCredits, credits_max: int

@@ -31,7 +31,8 @@ def in_thread(
             begin_job()
             value = function(*arguments)
         except (StopIteration, KeyboardInterrupt, GeneratorExit) as stop:
-            # No future can hold the first. The others would end the event loop or the job's task.
+            # A future cannot hold StopIteration. The other two would end the loop or the job's
+            # task.
             error = RuntimeError(f"The handler raised {stop!r}")
         except SystemExit as stop:
             error = RuntimeError(f"The handler called sys.exit({stop.code!r})")

@@ -1,4 +1,7 @@
-"""Commands for jobs that the worker does not hold. Each is tried once, and needs no credit."""
+"""Commands for jobs that the worker does not hold: giving back surplus jobs, and late results.
+
+Each command is tried once, and uses no "credit" (concurrency slot) of the worker.
+"""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""Seals named variables and moves large ones into an object store, in the format of all SDKs.
+"""Encrypts ("seals") named variables and moves large ones to an object store, as all SDKs do.
 
 codec = Codec(
     offload=Offload(FolderStore("/mnt/objects")),

@@ -1,4 +1,8 @@
-"""The codec that a client and a worker take."""
+"""The payload codec that a client and a worker take.
+
+It encrypts ("seals") chosen variables with a key for each subject, such as a customer, and moves
+large values to an object store, so that the broker never sees them.
+"""
 
 import sys
 from dataclasses import replace
@@ -54,7 +58,10 @@ class Codec:
         return open_texts(self._open().contents(), text)
 
     def _seal(self, variables: Record) -> dict[str, Any]:
-        """Encode the variables of an outbox row. Large ones stay: a sweep does not see rows."""
+        """Encrypt the variables of an outbox row, but offload nothing.
+
+        The object store's garbage collection would not see a reference in the row.
+        """
         inline = self._offload and replace(self._offload, above=sys.maxsize)
         return Session(inline, self._encrypt, read_exactly).write(pack(variables))
 

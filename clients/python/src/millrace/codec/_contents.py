@@ -1,4 +1,9 @@
-"""Turns payloads into the fields of envelopes and back, with the stores and AES-256-GCM."""
+"""Turns the bytes of a value (the payload) into the fields of an "envelope", and back.
+
+An envelope is the JSON object that the codec sends in place of the value. Its content may be
+encrypted ("sealed") with AES-256-GCM under the key of a subject, such as a customer. It is either
+inline or "stored" in an object store.
+"""
 
 import base64
 import hashlib
@@ -15,7 +20,7 @@ _NONCE_BYTES = 12
 
 
 class Contents:
-    """Serves one set of variables. Keys are not kept for longer, so a deletion works at once."""
+    """Serves one set of variables, and caches keys only so long, so a deletion works at once."""
 
     def __init__(
         self, offload: Offload | None, encrypt: Encrypt | None, owner: Owner | None
@@ -58,7 +63,7 @@ class Contents:
         return content if key is None else _open(content, key, fields)
 
     def note_uses(self, subjects: set[str]) -> None:
-        """Mark the stores for envelopes that are passed on."""
+        """Record that this cluster uses the stores and these subjects' keys, without writing."""
         self._mark_store()
         for subject in subjects:
             self._current_key(subject)

@@ -1,4 +1,9 @@
-"""See "Variables that are encoded already" in docs/reference/codec-format.md."""
+"""Recognizes variables that a codec has already encoded, such as those of an outbox row.
+
+They must not be encoded twice. They contain "envelopes": JSON objects that stand for an encrypted
+("sealed"), offloaded or binary value. A sealed value belongs to a "subject", such as a customer.
+See "Variables that are encoded already" in docs/reference/codec-format.md.
+"""
 
 from typing import Any
 
@@ -11,7 +16,11 @@ _PACKED_MEMBER = escaped(MEMBER)
 
 
 def is_encoded(packed: dict[str, Any], subjects: Subjects) -> bool:
-    """Return whether variables have an envelope that is no data. Raise for a misplaced one."""
+    """Return whether the variables are already encoded.
+
+    `packed` is a JSON copy with escaped member names. Raise for a sealed envelope of a subject that
+    the variables do not name.
+    """
     found = _envelopes(packed, subjects, "", None)
     if any(fields.keys() & {"subject", "object", "encoded"} for fields in found):
         return True

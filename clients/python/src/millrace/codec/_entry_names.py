@@ -1,4 +1,11 @@
-"""Keeps sealed values out of names. See "Names of steps" in docs/reference/codec-format.md."""
+"""Keeps encrypted ("sealed") values out of the names in a job's journal.
+
+The journal records durable steps, sleeps, waits and calls, and the broker stores their names in
+plain text. So an entry whose name contains a sealed value is written under an alias, and its real
+name is encrypted into the entry's value. With `Encrypt.texts`, every entry gets an alias. The key
+is that of the job's subject, such as a customer. See "Names of steps" in
+docs/reference/codec-format.md.
+"""
 
 import json
 import os
@@ -13,13 +20,19 @@ lazy from millrace.codec._contents import Contents
 lazy from millrace.codec._secrets import Secrets
 
 _HEAD = '[{"millrace:codec":{"v":2}},'
-"""An earlier codec refuses this version. It would not find the step, and would run it again."""
+"""Begins the value of an aliased step.
+
+An older codec refuses version 2, as it must: it would miss the step, and run it again.
+"""
 _SHOWN_BYTES_MAX = 200
-"""Leaves room for the random part of an alias."""
+"""The longest redacted name that an alias shows. It leaves room for the random suffix."""
 _DIGEST_HEAD = f"{MARK}:"
 """Begins the aliases of a journal in which all names are sealed."""
 _HOLDER_OCCURRENCE = 1_000_000
-"""Of a step that only holds a name. No handler reaches it, because a journal has fewer entries."""
+"""The occurrence number of a "holder" step. No handler reaches it in a real journal.
+
+A sleep, wait or call has no value that could hold its real name, so such a step precedes it.
+"""
 
 
 class EntryNames:
@@ -28,12 +41,15 @@ class EntryNames:
     def __init__(self, secrets: Secrets, *, seals_texts: bool) -> None:
         self._secrets, self._seals_texts = secrets, seals_texts
         self._seals_all: bool | None = None
-        """The journal decides, not the option: a worker does not see open entries, and would open
-        one again under another name."""
+        """Whether every entry gets an alias. An existing journal decides, not the option.
+
+        A worker does not see pending sleeps, waits and calls, and would start them again under
+        another name.
+        """
         self._aliases: dict[str, str] = {}
         self._names: dict[str, str] = {}
         self._firsts: dict[tuple[int, int, str], str] = {}
-        """The name in the journal that each entry had first."""
+        """For each entry: the name under which it first appears in the journal."""
 
     def continue_journal(self) -> None:
         """Note that the job has come with a journal, after its entries were revealed."""

@@ -1,4 +1,9 @@
-"""The fields of an envelope, and their checks. The format is in docs/reference/codec-format.md."""
+"""The fields of an "envelope", and their validation.
+
+An envelope is the JSON object `{"millrace:codec": fields}` that the payload codec sends in place of
+a value that is binary, encrypted ("sealed") or offloaded ("stored"). A sealed value names its
+"subject": the owner of the key, such as a customer. See docs/reference/codec-format.md.
+"""
 
 import base64
 import re
@@ -11,7 +16,7 @@ MEMBER = _unopened.MEMBER
 KEY_ID = re.compile(r"[A-Za-z0-9._-]{1,64}")
 KEY_BYTES = 32
 INHERITED = "millrace:subject"
-"""The variable in which a call passes its subject on. No handler sees it."""
+"""The variable in which a job passes its subject to what it calls. No handler sees it."""
 CONTENT_BYTES_MAX = 256 * 1024 * 1024
 
 _SUBJECT_BYTES_MAX = 256
@@ -94,7 +99,7 @@ def unescaped(name: str) -> str:
 
 
 def mark_name(identity: str) -> str:
-    """Return the name of a cluster's mark in an object store. It becomes a part of a path."""
+    """Return the name of the marker that says that a cluster uses an object store."""
     if not re.fullmatch(r"[A-Za-z0-9_-]{1,64}", identity):
         raise ValueError(f"Expected the identity of a cluster, but got {identity!r}")
     return f".cluster-{identity}"

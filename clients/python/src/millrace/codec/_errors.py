@@ -1,4 +1,4 @@
-"""The failures of the codec."""
+"""The errors of the payload codec, which encrypts variables and offloads large ones."""
 
 import contextlib
 from typing import Literal
@@ -18,7 +18,7 @@ CodecFailure = Literal[
     "too-large",
     "unavailable",
 ]
-"""Why a value cannot be written or read. Only `unavailable` can pass by itself."""
+"""Why a value cannot be written or read. Only `unavailable` is temporary."""
 
 # None is NOT_FOUND, which callers take for a job or an instance that is gone.
 _CODES = {
@@ -48,7 +48,7 @@ def malformed(problem: str) -> CodecError:
 
 @contextlib.contextmanager
 def asking(store: Literal["key", "object"]) -> Iterator[None]:
-    """Take whatever else a store raises for a failure that may pass."""
+    """Turn any other error of a key store or object store into the temporary `unavailable`."""
     try:
         yield
     except CodecError:

@@ -1,4 +1,14 @@
-"""The stores in folders, which all SDKs share. See docs/reference/codec-format.md."""
+"""The payload codec's object store and key store in folders, in a layout that all SDKs share.
+
+Each "subject" (whose data a key encrypts, such as a customer) has a subfolder of the key store:
+
+- `1.key`, `2.key` and so on are its keys, of which the highest is current.
+- Each `*.use` file records a "use": a subject variable, tenant and cluster for which the keys have
+  encrypted data. `millrace erase` reads them, to spare keys that another cluster needs.
+- `deleted` is a tombstone, once the keys are destroyed.
+
+See docs/reference/codec-format.md.
+"""
 
 import errno
 import hashlib
@@ -17,7 +27,7 @@ from millrace.codec._options import SubjectKey
 
 _DELETED = "deleted"
 _USES_MAX = 64
-"""Further uses of a key are noted as unknown."""
+"""Most uses per subject. Beyond it, the empty use `{}` marks the list as incomplete."""
 _KEY_FILE = re.compile(r"[1-9][0-9]{0,14}\.key")
 
 
@@ -38,7 +48,7 @@ class FolderStore:
         return _read(_existing(self._folder) / checked_object_id(object_id))
 
     def mark_cluster(self, identity: str) -> None:
-        """Note that a cluster uses this store, so that `millrace sweep` refuses others."""
+        """Record that a cluster uses this store, so that no other one deletes its objects."""
         (_existing(self._folder) / mark_name(identity)).mkdir(exist_ok=True)
         _sync(self._folder)
 
@@ -104,7 +114,8 @@ class FolderKeys:
             if count < _USES_MAX:
                 _write_use(folder, text)
         except OSError as error:
-            # A program that may only read keys can still seal, and a deletion removes drafts.
+            # Recording a use is optional. A program with read-only access must still encrypt, and a
+            # concurrent deletion removes temporary files.
             if error.errno not in {errno.EROFS, errno.EACCES, errno.EPERM, errno.ENOENT}:
                 raise
 
@@ -135,7 +146,8 @@ class FolderKeys:
             # Unlike a rename, a link does not replace the key of a process that was first.
             os.link(draft, file)
         except OSError as error:
-            # A deletion removes drafts, too.
+            # Another process may have created the key first, or a concurrent deletion may have
+            # removed the temporary file.
             if not isinstance(error, FileExistsError) and not (folder / _DELETED).exists():
                 raise
         finally:
@@ -168,7 +180,7 @@ def _deleted(subject: str) -> CodecError:
 
 
 def _existing(folder: Path) -> Path:
-    """With a typo or a volume that is not mounted, a store would write where nobody else reads."""
+    """Require the folder. Creating it would hide a typo, or a volume that is not mounted."""
     if not folder.is_dir():
         reason = f"Expected the folder {folder} of the codec, but it does not exist"
         raise CodecError("unavailable", f"{reason}. Create or mount it")

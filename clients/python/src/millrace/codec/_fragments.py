@@ -1,4 +1,8 @@
-"""Recognizes a value that a library has escaped, cut, spaced or put into another case."""
+"""Redacts a secret from a message even if a library has escaped, cut or reformatted it.
+
+Only letters and digits are compared, in lower case. Any 8 consecutive ones of the secret (a
+"fragment") count as a match.
+"""
 
 import re
 from itertools import islice
@@ -8,9 +12,9 @@ _ESCAPE_OR_LETTER = re.compile(r"(?ai)%[\da-f]{2}|\\x[\da-f]{2}|\\u[\da-f]{4}|[\
 """Escapes are skipped, as are the characters that they stand for."""
 _LETTERS_MIN = 5
 _LETTERS_MAX = 8
-"""Letters and digits of a fragment. Only a whole value may have fewer."""
+"""The length of a fragment. A shorter value, from `_LETTERS_MIN` on, is one fragment."""
 _VALUE_LETTERS_MAX = 256
-"""Longer values are prose, whose fragments any text has."""
+"""Longer values are probably prose, whose fragments would match almost any message."""
 _FRAGMENTS_MAX = 500_000
 
 

@@ -1,4 +1,7 @@
-"""Puts a codec around all interceptors: they see plain values, and each outcome is encoded."""
+"""Wraps a job's handler and interceptors in the payload codec.
+
+They see decrypted and loaded values, and their result or error is encoded before it is sent.
+"""
 
 import asyncio
 import functools
@@ -25,7 +28,7 @@ Handler = Callable[[Job[Any]], Awaitable[Any]]
 def around(
     handler: Handler, open_session: Callable[[ReadNumber], Session], fetch: tuple[str, ...]
 ) -> Handler:
-    """Return the outermost step of a job type. `fetch`: the variables that its task names."""
+    """Return the outermost wrapper of a handler. `fetch`: the variables that its task names."""
 
     async def run(job: Job[Any]) -> Any:
         held: HeldJob = job._lease  # type: ignore[assignment]
@@ -59,7 +62,7 @@ def around(
 
 
 async def _encoded_result(result: object, session: Session, held: HeldJob) -> object:
-    # The members of an object are the variables. Any other value stays in the store.
+    # Encode a result. An offloaded object is loaded first, as its members are the variables.
     if isinstance(result, Stored) and is_record(loaded := await load(result)):
         result = loaded
     result = named(result, held)
@@ -68,7 +71,7 @@ async def _encoded_result(result: object, session: Session, held: HeldJob) -> ob
 
 
 async def _encoded(error: BaseException, session: Session, held: HeldJob) -> Exception | None:
-    """Return what takes the place of an error. The handler's own is not changed."""
+    """Return a copy of an error with its variables encoded, or None if it needs no change."""
     chosen = deciding(error)
     if isinstance(chosen, CodecError):
         return codec_failure(chosen)

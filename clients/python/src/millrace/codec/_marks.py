@@ -1,4 +1,8 @@
-"""Tells the stores for whom they are written. See "Marks" in docs/reference/codec-format.md."""
+"""Records in the codec's object store which cluster uses it, as a "mark" with its identity.
+
+The store's garbage collection, `millrace sweep`, reads the marks, and refuses to delete objects
+that another cluster may need. See "Marks" in docs/reference/codec-format.md.
+"""
 
 import asyncio
 import contextlib
@@ -20,7 +24,10 @@ _IDENTITY = Method(
 )
 _WAIT_SECONDS_MAX = 3.0
 _KEPT_SECONDS = 30.0
-"""Then a write asks and marks again: a restore changes the identity, an adoption removes marks."""
+"""After this time, a write fetches the cluster's identity and marks the store again.
+
+A restore changes the identity, and `sweep --adopt` from another cluster removes the mark.
+"""
 
 
 @dataclass
@@ -46,7 +53,7 @@ class Owner:
         self._loop = None if is_blocking.get() else asyncio.get_running_loop()
 
     def identity(self) -> str:
-        """Return an empty text with Zeebe, and without an answer."""
+        """Return the cluster's identity. It is empty with Zeebe, or without any answer so far."""
         cluster = self._cluster
         with cluster.lock:
             if time.monotonic() - cluster.asked_at > _KEPT_SECONDS:
@@ -71,7 +78,7 @@ class Owner:
 
 
 def add_mark(store: Any, mark: str) -> bool:
-    """Return whether the store has taken it. One whose policy allows only objects still works."""
+    """Return whether the mark was written. A failure only warns, as a policy may forbid marks."""
     try:
         store.mark_cluster(mark)
     except Exception as error:

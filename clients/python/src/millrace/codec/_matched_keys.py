@@ -1,4 +1,8 @@
-"""Keeps sealed values out of what the broker must match. See "Keys" in the codec's format."""
+"""Keeps encrypted ("sealed") values out of ids, correlation keys and tags, here called "keys".
+
+The broker must compare these, so they are sent in plain text, and would leak the value. See "Keys"
+in docs/reference/codec-format.md.
+"""
 
 lazy from collections.abc import Iterable
 
@@ -13,7 +17,7 @@ _REMEDY = "Use an id that is no secret, such as the subject"
 
 
 def note_sealed(packed: object, subjects: Subjects, secrets: Secrets, sealed: str = "") -> None:
-    """Note the values that will be sealed. `sealed` is the sealed name around them."""
+    """Add the values that will be sealed to `secrets`. `sealed` names the enclosing member."""
     if isinstance(packed, list):
         for item in packed:
             note_sealed(item, subjects, secrets, sealed)
@@ -25,7 +29,7 @@ def note_sealed(packed: object, subjects: Subjects, secrets: Secrets, sealed: st
 
 
 def check_keys(keys: Iterable[object], secrets: Secrets, *, refuses: bool) -> None:
-    """Raise for a certain match if it `refuses`, and warn of any other."""
+    """Raise if `refuses` and a key certainly has a sealed value. Warn of any other match."""
     for key in map(str, filter(None, keys)):
         name = secrets.name_in(key)
         if name and refuses:

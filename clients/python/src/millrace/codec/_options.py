@@ -1,4 +1,8 @@
-"""The options of a codec, and what it asks of its stores."""
+"""The options of the payload codec, and the interfaces of its object store and key store.
+
+To "seal" a value is to encrypt it with the key of its subject, such as a customer. A "sweep" is the
+garbage collection of the object store.
+"""
 
 import importlib.util
 from dataclasses import dataclass, field

@@ -1,4 +1,8 @@
-"""The first half of writing, which asks no store: a copy with the types of JSON, and bytes."""
+"""The first half of encoding a value: "packing" copies it into JSON types and bytes.
+
+It calls no store. The codec marks its own objects ("envelopes") with the member `millrace:codec`,
+so user members of that name are escaped. `_writer.py` then encrypts and uploads.
+"""
 
 import json
 import math
@@ -14,7 +18,7 @@ from millrace.codec._stored import Stored
 
 
 def pack(value: object, binary: Callable[[bytes], object] = bytes) -> Any:
-    """Escape names, and turn references into envelopes. `binary` gives the form of bytes."""
+    """Copy a value. Unloaded offloaded values become envelopes, and `binary` converts bytes."""
     try:
         return _pack(value, binary)
     except Exception as error:  # Mappings and models run code of their own.

@@ -1,4 +1,8 @@
-"""Opens the envelopes in one set of values. See "Reading" in docs/reference/codec-format.md."""
+"""Decodes one set of values: replaces each "envelope" by the value that it stands for.
+
+An envelope is a JSON object that holds binary or encrypted data, or refers to a value in an object
+store (a "reference"). See "Reading" in docs/reference/codec-format.md.
+"""
 
 import json
 from typing import Any, Literal, NoReturn
@@ -9,8 +13,11 @@ from millrace.codec._stored import Stored
 lazy from millrace.codec._session import Session
 
 References = Literal["load", "stand-in", "in-list", "refuse"]
-"""What becomes of an envelope with an object. `in-list` is `stand-in` inside a list, which may have
-several subjects: there a value whose key is gone fails only when it is used."""
+"""What to do with a reference: load it, put a lazy placeholder in its position, or reject it.
+
+`in-list` is `stand-in` inside a list, which may hold the data of several people. There, a value
+whose key is deleted fails only when it is used.
+"""
 
 
 class Reader:
@@ -53,7 +60,7 @@ class Reader:
             raise malformed("its content has a reference")
 
         def load() -> Any:
-            # Another reader asks for the key again, which may be deleted by then.
+            # A new reader fetches the key again, because it may have been deleted by now.
             with of_variable(name):
                 return Reader(self._session).open(fields, name)
 

@@ -1,4 +1,4 @@
-"""An object store in Amazon S3 or a compatible service."""
+"""An object store in Amazon S3 or a compatible service, for the codec's large values."""
 
 import contextlib
 from typing import Any
@@ -32,7 +32,7 @@ class S3Store:
             return bytes(body.read())
 
     def mark_cluster(self, identity: str) -> None:
-        """Note that a cluster uses this store, so that `millrace sweep` refuses others."""
+        """Record that a cluster uses this store, so that no other one deletes its objects."""
         key = self._prefix + mark_name(identity)
         self._client.put_object(Bucket=self._bucket, Key=key, Body=b"")
 

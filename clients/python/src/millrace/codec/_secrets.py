@@ -1,4 +1,9 @@
-"""Keeps opened values out of a job's texts. See "Texts" in docs/reference/codec-format.md."""
+"""Remembers the values that a job has decrypted ("opened"), and redacts them from its messages.
+
+The broker stores error messages and log lines in plain text. The same goes for "keys", such as ids
+and correlation keys, which are checked for these values. See "Texts" in
+docs/reference/codec-format.md.
+"""
 
 import base64
 import math
@@ -13,9 +18,9 @@ _LENGTH_MIN = 4
 _RESULT_LENGTH_MIN = 8
 """The result of a step has no name that says it is secret, and often has common words."""
 _HEAD_LENGTH = 16
-"""So many characters at its beginning give a value away that was cut."""
+"""A truncated value is redacted too, if at least this many of its first characters appear."""
 _BASE64_BYTES = range(5, 257)
-"""Of a value that is recognized in Base64."""
+"""The sizes, in bytes, of values that are also recognized in their Base64 form."""
 _KEY_PART_LENGTH_MIN = 8
 """A key could contain a shorter value by chance, so that one counts only as the whole key."""
 _KEY_VALUE_LENGTH_MAX = 256
@@ -28,10 +33,10 @@ class Secrets:
 
     def __init__(self) -> None:
         self._names: dict[str, str] = {}
-        """The names of values, by the form in which keys are compared with them."""
+        """The variable name of each value, by the value's letters and digits in lower case."""
         self._fragments = Fragments()
         self._whole: set[str] = set()
-        """The values that keep a name out of the journal, although they have no fragments."""
+        """Base64 forms, and values that the fuzzy `_fragments` lacks. `are_in` matches exactly."""
         self._texts: set[str] = set()
 
     def add(self, value: object, name: str) -> None:
@@ -62,7 +67,7 @@ class Secrets:
         self._whole.update(forms)
 
     def name_in(self, key: str) -> str | None:
-        """Return the name of a sealed value that a key has for certain."""
+        """Return the variable name of a secret value that the key certainly contains."""
         folded = _folded(key)
         for value, name in self._names.copy().items():
             if value == folded or (len(value) >= _KEY_PART_LENGTH_MIN and value in folded):
@@ -74,7 +79,7 @@ class Secrets:
         return self._fragments.redact(name) != name or any(v in name for v in self._whole.copy())
 
     def redact(self, text: str) -> str:
-        """Replace each of them in a text."""
+        """Replace each secret value in a text, also if it is truncated or reformatted."""
         secrets = sorted(self._texts.copy(), key=len, reverse=True)
         for secret in secrets:
             text = text.replace(secret, MARK)
@@ -89,7 +94,10 @@ def _folded(text: str) -> str:
 
 
 def _base64_forms(value: bytes) -> list[str]:
-    """Return the characters that only the value decides, for each place in a group of bytes."""
+    """Return the Base64 forms of a value inside longer data, at each of the three alignments.
+
+    Characters that also depend on neighbouring bytes are left out.
+    """
     forms = []
     for shift in range(3) if len(value) in _BASE64_BYTES else ():
         shifted = bytes(shift) + value

@@ -1,4 +1,9 @@
-"""Reads and writes the values of one job, or of one call of the client."""
+"""Encodes and decodes the values of one job, or of one call of the client.
+
+These are variables, journal entries of durable steps, and messages. To "seal" is to encrypt with
+the key of a "subject", such as a customer, and to "open" is to decrypt. To "store" is to offload to
+an object store. Such a value travels as a JSON object, its "envelope".
+"""
 
 import asyncio
 import copy
@@ -52,7 +57,7 @@ class Session:
         self._seal_text: Callable[[str, int], str] | None = None
 
     def write_for(self, connection: Connection, tenant_id: str | None) -> None:
-        """Name the cluster and the tenant for the marks. None is the connection's tenant."""
+        """Name the cluster and tenant to record as users of the stores. None: default tenant."""
         self._owner = Owner(connection, tenant_id)
 
     def contents(self) -> Contents:
@@ -180,7 +185,8 @@ class Session:
             step.failure.message = self.conceal(step.failure.message)
         if step.value:
             value = load_variables(f'{{"result":{step.value}}}')["result"]
-            # A result has no name that could say whether it is secret.
+            # A result has no variable name that could say whether it is secret, so it is sealed
+            # whenever the job has a subject.
             step.value = value_text(Writer(self).value(value, self.subjects.of_step(value)))
         if self.names.is_hidden(entry.name) and (subject := self.subjects.of_step(value)):
             self.names.hide_step(entry, self.contents(), subject)

@@ -1,4 +1,7 @@
-"""Stands for a stored value that a handler has not loaded."""
+"""Lazy placeholders for values that the codec has offloaded to an object store.
+
+A handler can pass a placeholder on as it is, or fetch its value with `load`. Any other use raises.
+"""
 
 from typing import Any
 lazy from collections.abc import Callable
@@ -10,7 +13,7 @@ lazy from millrace.codec._envelope import Fields
 
 
 class Stored(StandIn):
-    """`erased`: why the value cannot be opened, if that is the reason for it."""
+    """A placeholder. `erased` is set if it stands for a value whose encryption key is gone."""
 
     __slots__ = ("_erased", "_load")
 

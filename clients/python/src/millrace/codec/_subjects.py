@@ -1,4 +1,8 @@
-"""Which names are sealed, and for whom. See "The subject" in docs/reference/codec-format.md."""
+"""Decides which members the codec encrypts ("seals"), and with the key of which "subject".
+
+The subject is the owner of the data, such as a customer. It is normally the value of a configured
+variable, such as `customerId`. See "The subject" in docs/reference/codec-format.md.
+"""
 
 from typing import Any
 
@@ -11,7 +15,7 @@ _EXACT_FLOAT_MAX = 2**53 - 1
 
 
 class Subjects:
-    """Remembers what one job came with. Any thread may use it."""
+    """Remembers a job's sealed input, so that its results are sealed alike. It is thread-safe."""
 
     def __init__(self, encrypt: Encrypt | None) -> None:
         self.name = None if encrypt is None else encrypt.subject
@@ -32,9 +36,10 @@ class Subjects:
         return {subject for _, subject in list(self._arrived)}
 
     def of_pass(self, variables: dict[str, Any]) -> str | None:
-        """Return the subject of a pass of a multi-instance activity, which also sees all others.
+        """Return the subject of one iteration of a multi-instance activity.
 
-        It is the only one that its variables, as the broker has them, name at their top.
+        An iteration also sees the list with the subjects of all others. Its own subject is the one
+        that its top-level variables name, if there is exactly one. `variables` are still encoded.
         """
         if self.name is None or "loopCounter" not in variables:
             return None
@@ -66,7 +71,10 @@ class Subjects:
         return subject
 
     def of_step(self, result: object = None) -> str | None:
-        """Return the subject of a result, or else the job's. Any of several is better than none."""
+        """Return the subject for a step's result: the one that it names, or else the job's.
+
+        If the job has several, the first is taken, because that is safer than no encryption.
+        """
         first = next((subject for _, subject in list(self._arrived)), None)
         of_job = self._text_of(self.of_job) or first
         own = self.named_by(result)

@@ -1,4 +1,8 @@
-"""Seals a text as a whole. See "Sealed texts" in docs/reference/codec-format.md."""
+"""Encrypts ("seals") an entire error message or log line with the key of a subject.
+
+The subject is the owner of the data, such as a customer. The text is replaced by an "envelope", a
+JSON object with the ciphertext. See "Sealed texts" in docs/reference/codec-format.md.
+"""
 
 import json
 import re
@@ -7,7 +11,7 @@ from millrace.codec._envelope import MEMBER, fields_of
 lazy from millrace.codec._contents import Contents
 
 MESSAGE_BYTES_MAX = 6_000
-"""The envelope of so many bytes fits the 10,000 characters of a message."""
+"""The envelope of this many bytes fits the broker's 10,000 characters for an error message."""
 _SEALED_TEXT = re.compile(r'\{"millrace:codec":\{(?:"\w+":(?:1|"(?:[^"\\]|\\.)*"),?){5}\}\}')
 
 

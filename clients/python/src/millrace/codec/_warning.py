@@ -1,4 +1,4 @@
-"""Tells of what the codec cannot protect."""
+"""Warnings for cases in which the payload codec cannot protect data, but does not fail."""
 
 import functools
 import logging

@@ -1,4 +1,9 @@
-"""Seals and stores one set of packed values. See "Writing" in docs/reference/codec-format.md."""
+"""The second half of encoding one set of values, which `_pack.py` has copied into JSON types.
+
+It encrypts ("seals") the configured members with the key of their subject, such as a customer, and
+offloads ("stores") large values to an object store. Each such value becomes an "envelope", a JSON
+object, and a stored one is a "reference". See "Writing" in docs/reference/codec-format.md.
+"""
 
 import base64
 from typing import Any
@@ -12,9 +17,9 @@ from millrace.errors import invalid_argument
 lazy from millrace.codec._session import Session
 
 _STORED_ITEMS_MAX = 1_000
-"""Each item of a longer list could not have an object of its own in reasonable time."""
+"""The longest list that is stored item by item. A longer one would need too many uploads."""
 _LARGE_ITEMS = 16
-"""Items are large if so many of them exceed the threshold."""
+"""A list is stored item by item only if this many average items exceed the size threshold."""
 
 
 class Writer:
@@ -40,7 +45,7 @@ class Writer:
         return written
 
     def _variable(self, packed: Any, subject: str | None, nearest: object) -> Any:
-        """Store large items one by one: a multi-instance activity can run over such a list."""
+        """Write a variable. A list of large items stays a list, for multi-instance activities."""
         offload, count = self._session.offload, len(packed) if isinstance(packed, list) else 0
         if subject is None and offload is not None and 0 < count <= _STORED_ITEMS_MAX:
             sealed = self._seal_members(packed, nearest)
@@ -52,7 +57,7 @@ class Writer:
         return self.value(packed, subject, nearest)
 
     def value(self, packed: Any, subject: str | None, nearest: object = None, of: int = 1) -> Any:
-        """Write a value, one `of` so many that share the threshold. A subject seals it."""
+        """Seal a value if it has a subject, and store it if it exceeds the threshold / `of`."""
         fields = _reference(packed)
         if fields is not None and (subject is None or "subject" in fields):
             return packed
@@ -89,7 +94,7 @@ class Writer:
         return {MEMBER: self._contents.write(kind, payload, subject, is_stored=False)}
 
     def _without_references(self, packed: Any) -> Any:
-        """Load references, since `millrace sweep` could not see them in a payload."""
+        """Load references, which garbage collection could not see inside another envelope."""
         if isinstance(packed, list):
             return [self._without_references(item) for item in packed]
         if (fields := _reference(packed)) is not None:

@@ -94,7 +94,10 @@ def _enqueue(
     announce: Callable[[], None] = lambda: None,
     pending: object = None,
 ) -> None:
-    """Call `announce` once the job is kept for good. Until it is sent, `pending` stands for it."""
+    """Enqueue at the commit. Call `announce` once the broker or the outbox has the job for good.
+
+    Until then, `pending_at_commit` gives `pending`.
+    """
     inner, transactions = client._inner, open_transactions(using)
     if (alias := outbox_alias()) is None:
         _require_autocommit(connections[using or DEFAULT_DB_ALIAS])
@@ -135,7 +138,7 @@ def _enqueue(
 
 
 def _require_autocommit(connection: Any) -> None:
-    """Django tells nobody how a transaction ends that the program commits by hand."""
+    """Refuse manual transactions: Django has no hook that tells whether they commit."""
     if connection.in_atomic_block:
         is_on = connection.commit_on_exit
     elif connection.connection is None:

@@ -1,4 +1,8 @@
-"""Sends jobs at a commit. Django drops all later hooks if one raises, so failures wait."""
+"""Runs actions, such as sending a job, when Django's transactions commit.
+
+Django drops all later commit hooks if one raises. So failures are collected, and the last hook of
+the transaction raises them.
+"""
 
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any

@@ -1,4 +1,7 @@
-"""What the broker would refuse when it is too late: after a commit, or a task's signal."""
+"""Validates a job as the broker would, while Django's transaction can still be rolled back.
+
+The job is sent only after the commit, when a refusal would come too late.
+"""
 
 from typing import TYPE_CHECKING, Any, get_args
 
@@ -24,7 +27,8 @@ def check_job(job: EnqueueJobRequest) -> None:
     if job.HasField("debounce_max_ms"):
         if job.debounce_max_ms < job.debounce_ms:
             raise invalid_argument("Expected a debounce of at most its max_debounce")
-        # A plain `after` is sent with a longest wait of 0.
+        # Without a debounce, `if_exists="after"` is sent with a longest wait of 0. That does not
+        # count as the option `max_debounce`.
         if job.debounce_max_ms or rule != "after":
             options["maxDebounce"] = job.debounce_max_ms
     check_run(options)

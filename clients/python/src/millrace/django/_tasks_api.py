@@ -1,6 +1,6 @@
 """The Tasks API of this project: Django's own, or its backport `django-tasks`.
 
-The backend gives the decorators of both their class of tasks, so a project can mix the two.
+The backend tells the `@task` decorators of both which class to use, so a project can mix them.
 """
 
 from importlib import import_module

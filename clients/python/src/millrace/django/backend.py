@@ -122,7 +122,8 @@ class MillraceBackend(tasks.BaseTaskBackend):  # type: ignore[misc] # The projec
         for pending in pending_at_commit():
             if (pending.id, pending.backend) == (result_id, self.alias):
                 return self._new_result(pending.task, result_id, pending.args, pending.kwargs)
-        # The relay deletes a row only when the broker has its job.
+        # Look in the outbox first. The relay deletes a row only once the broker has its job, so
+        # this order cannot miss it.
         if (waiting := self._in_outbox(queue, result_id)) is not None:
             return waiting
         found = client.runs.get(RunId(self._job(queue), result_id))

@@ -1,4 +1,4 @@
-"""`manage.py millrace_worker`."""
+"""`manage.py millrace_worker`: runs the project's tasks, job handlers and outbox relay."""
 
 import logging
 from typing import Any
