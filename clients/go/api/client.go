@@ -31,8 +31,8 @@ func New(transport hooks.Transport) Client { return Client{transport} }
 // Ptr returns a pointer for an optional field.
 func Ptr[T any](value T) *T { return &value }
 
-// Variables are a JSON object from the broker. The codec opens them only in Decode, so a value that was erased fails no call.
-// They can be sent on as they are.
+// Variables are a JSON object from the broker. The client's codec decrypts them only in Decode, so a value whose key
+// was deleted fails no call. They can be sent on as they are.
 type Variables struct {
 	text      string
 	transport hooks.Transport

@@ -1,4 +1,4 @@
-// What the generated code converts single values with.
+// Helpers with which the generated API calls convert single values between Go types and protobuf messages.
 
 package api
 
@@ -18,13 +18,14 @@ import (
 	"millrace.dev/clients/go/internal/variables"
 )
 
-// A converter serves one call. Each part of a request gets a copy, with the tenant and the keys around it.
+// A converter serves one call. Each nested part of a request gets a copy with the tenant and the ids ("keys") that
+// apply to it. The payload codec checks that those ids, which stay unencrypted, contain no secret value.
 type converter struct {
 	hooks.Transport
 	ctx      context.Context
 	tenantID string
 	keys     []string
-	// problem is the first one of the request.
+	// problem is the first error in the conversion of the request. All copies share it.
 	problem *error
 }
 

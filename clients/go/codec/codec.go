@@ -1,4 +1,4 @@
-// Package codec seals named variables and moves large ones into an object store, in the format of all
+// Package codec encrypts ("seals") named variables and moves large ones into an object store, in the format of all
 // SDKs. Give it to a client, whose workers use it, too:
 //
 //	values, err := codec.New(codec.Options{
@@ -110,7 +110,8 @@ func New(options Options) (*Codec, error) {
 			}
 		}
 		c.encrypt = Encrypt{Keys: encrypt.Keys, Variables: slices.Clone(encrypt.Variables), Subject: encrypt.Subject}
-		// The relay offloads large values, because a sweep does not read the table.
+		// This copy only encrypts outbox rows. Large values stay in the row until the relay sends it, because the
+		// object store's garbage collection does not see references in the table.
 		rowseal.Offer(&Codec{inlineBytesMax: math.MaxInt, encrypt: c.encrypt, warned: c.warned}, encrypt.Variables)
 	}
 	return c, nil

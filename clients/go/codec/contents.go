@@ -1,4 +1,6 @@
-// Turns payloads into envelopes and back, with the stores and AES-256-GCM.
+// Turns the bytes of a value (the payload) into an "envelope", and back. An envelope is the JSON object that the codec
+// sends in place of the value. Its content may be encrypted ("sealed") with AES-256-GCM under the key of a subject,
+// such as a customer. It is either inline or "stored" in an object store.
 
 package codec
 
@@ -20,8 +22,7 @@ import (
 // storeTimeout is how long the stores may take for one value.
 const storeTimeout = 10 * time.Minute
 
-// A pass reads or writes one set of values. Keys are not kept for longer, so that a deletion takes
-// effect at once.
+// A pass reads or writes one set of values. It caches keys only for that long, so that a deletion takes effect at once.
 type pass struct {
 	*session
 	ctx     context.Context
@@ -51,7 +52,7 @@ func cipherOf(key Key, subject string) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// wrap seals a payload if there is a subject.
+// wrap puts a payload into an envelope. It seals the payload if there is a subject, and uploads it if isStored.
 func (p *pass) wrap(kind string, content []byte, subject string, isStored bool) (envelope, error) {
 	ctx, cancel := context.WithTimeout(p.ctx, storeTimeout)
 	defer cancel()

@@ -1,4 +1,10 @@
-// Keeps sealed values out of the names of journal entries. See "Names of steps" in docs/reference/codec-format.md.
+// Keeps encrypted ("sealed") values out of the names in a job's journal, which records its durable steps, sleeps, waits
+// and calls. The broker stores these names in plain text. So an entry whose name contains a sealed value is written
+// under an alias, and its real name is encrypted into the entry's value. With WithSealedTexts, every entry gets an
+// alias. The key is that of the job's subject, such as a customer.
+//
+// An "open" entry is a sleep, wait or call. It has no value for its real name, so an extra step that holds the name
+// precedes it. See "Names of steps" in docs/reference/codec-format.md.
 
 package codec
 
@@ -13,9 +19,10 @@ import (
 )
 
 const (
-	// An earlier codec refuses the version in aliasHead.
+	// aliasHead begins the value of an aliased step. An older codec refuses version 2, as it must: it would miss the
+	// step, and run it again.
 	aliasHead = `[{"` + member + `":{"v":2}},`
-	// shownBytesMax leaves room for the random part of an alias.
+	// shownBytesMax is the longest redacted name that an alias shows. It leaves room for the random suffix.
 	shownBytesMax = 200
 	// digestHead begins the aliases of a journal in which all names are sealed.
 	digestHead = secretMark + ":"
@@ -45,7 +52,7 @@ func (s *session) PrepareEntry(ctx context.Context, name string, keys ...string)
 }
 
 func (s *session) HideOpen(ctx context.Context, name string, isSleep bool) (variables.Entry, error) {
-	// The sleep between two tries has the alias of its step.
+	// The backoff sleep between two tries of a step has that step's alias.
 	alias, sealsAll := s.alias(name), s.sealsAll.Load()
 	if alias == name || (!sealsAll && !isSleep) {
 		return variables.Entry{Name: name}, s.checkKeys(false, name)

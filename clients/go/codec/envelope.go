@@ -1,4 +1,7 @@
-// The fields of an envelope, and their checks. The format is in docs/reference/codec-format.md.
+// The fields of an "envelope", and their validation. An envelope is the JSON object {"millrace:codec": fields} that the
+// codec sends in place of a value that is binary, encrypted ("sealed"), or offloaded to an object store (a
+// "reference"). A sealed value names its "subject": the owner of the key, such as a customer. The format is in
+// docs/reference/codec-format.md.
 
 package codec
 
@@ -65,7 +68,7 @@ func envelopeOf(members map[string]any) (envelope, error) {
 	case (has("subject") || has("key")) && !(isSubject(e.subject) && keyIDForm.MatchString(e.key)):
 		return e, malformed("its subject or key is invalid")
 	case !has("object"):
-		// The decoder skips line ends.
+		// Line ends are checked separately, because Go's decoder skips them.
 		_, err := base64.StdEncoding.DecodeString(e.data)
 		if _, isText := fields["data"].(string); !isText || err != nil || strings.ContainsAny(e.data, "\r\n") {
 			return e, malformed("its data is no Base64")

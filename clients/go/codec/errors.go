@@ -1,4 +1,4 @@
-// The failures of the codec.
+// The errors of the payload codec, which encrypts variables and offloads large ones to an object store.
 
 package codec
 
@@ -27,7 +27,7 @@ const (
 // Error returns the name of the failure.
 func (f Failure) Error() string { return string(f) }
 
-// Retryable reports whether the failure can pass by itself. Only [Unavailable] can.
+// Retryable reports whether the failure is temporary. Only [Unavailable] is.
 func (f Failure) Retryable() bool { return f == Unavailable }
 
 func fail(failure Failure, format string, values ...any) error {
@@ -38,7 +38,7 @@ func malformed(problem string) error {
 	return fail(Malformed, "expected an envelope of the codec, but %s. Set the variable anew", problem)
 }
 
-// ofStore takes whatever else a store returns for a failure that may pass.
+// ofStore turns any other error of the key store or the object store into the temporary failure Unavailable.
 func ofStore(store string, err error) error {
 	if errors.As(err, new(Failure)) {
 		return err

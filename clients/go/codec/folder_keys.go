@@ -1,4 +1,6 @@
-// A key store in a folder. All SDKs share it: see "Key stores" in docs/reference/codec-format.md.
+// A store of encryption keys in a folder. Each "subject" (whose data a key encrypts, such as a customer) has a
+// subfolder with the files 1.key, 2.key and so on, of which the highest is current. The file "deleted" is a tombstone
+// once the keys are destroyed. All SDKs share this layout: see "Key stores" in docs/reference/codec-format.md.
 
 package codec
 
@@ -142,7 +144,8 @@ func (f FolderKeys) create(ctx context.Context, subject string, number int64) (K
 	}
 	err = errors.Join(err, os.RemoveAll(draft))
 	if f.isDeleted(subject) {
-		// A deletion removes drafts, too, so the link may have failed.
+		// The subject was deleted meanwhile, so the new key must go. The deletion also removes temporary files, so a
+		// failed link is no error here.
 		err = os.RemoveAll(file)
 	}
 	if err := errors.Join(err, syncFolders(folder, f.Path)); err != nil {

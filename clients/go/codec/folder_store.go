@@ -1,4 +1,5 @@
-// An object store in a folder, and durable files.
+// An object store in a folder, for the large values that the codec keeps out of the broker, and file helpers with
+// fsync.
 
 package codec
 
@@ -43,8 +44,8 @@ func (f FolderStore) fileOf(id string) (string, error) {
 	return filepath.Join(f.Path, id), expectFolder(f.Path)
 }
 
-// expectFolder creates none: with a typo or a volume that is not mounted, a store would write where
-// nobody else reads.
+// expectFolder fails for a missing folder. Creating it would hide a typo or a volume that is not mounted, and the store
+// would write where nobody else reads.
 func expectFolder(path string) error {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return fail(Unavailable, "expected the folder %q of the codec, but it does not exist. Create or mount it", path)

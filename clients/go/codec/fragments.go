@@ -1,4 +1,5 @@
-// Recognizes a value that a library has escaped, cut, spaced or put into another case.
+// Redacts a secret value from a message even if a library has escaped it, cut it, added spaces or changed its case.
+// Only letters and digits are compared, and any 8 consecutive ones of the value (a "fragment") count as a match.
 
 package codec
 
@@ -8,9 +9,10 @@ import (
 )
 
 const (
-	// Letters and digits of a fragment. Only a whole value may have fewer than the most.
+	// A fragment has lettersMax letters and digits. A value with fewer is one fragment, and below lettersMin it is
+	// ignored.
 	lettersMin, lettersMax = 5, 8
-	// Longer values are prose, whose fragments any text has.
+	// Longer values are probably prose, whose fragments would match almost any message.
 	valueLettersMax = 256
 	fragmentsMax    = 500_000
 )

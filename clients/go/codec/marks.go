@@ -1,4 +1,7 @@
-// Tells the stores for whom they are written. See "Marks" in docs/reference/codec-format.md.
+// Records which cluster uses the codec's stores: as a "mark" with the cluster's identity in the object store, and as a
+// "use" file beside the encryption keys of each subject (such as a customer). millrace sweep, which deletes unused
+// objects, and millrace erase, which deletes keys, can then refuse to delete what another cluster needs. See "Marks" in
+// docs/reference/codec-format.md.
 
 package codec
 
@@ -16,12 +19,13 @@ import (
 	"millrace.dev/clients/go/internal/variables"
 )
 
-// Beyond usesMax, the uses of a key are noted as unknown.
+// usesMax is the most uses that are recorded for a subject. Beyond it, an empty use marks the list as incomplete.
 const usesMax = 64
 
 var identityForm = regexp.MustCompile(`^[\w-]{1,64}$`)
 
-// A ClusterMarker is an [ObjectStore] that notes which clusters use it, so that millrace sweep refuses others.
+// A ClusterMarker is an [ObjectStore] that records which clusters use it, so that millrace sweep does not delete the
+// objects of another cluster.
 type ClusterMarker interface {
 	// MarkCluster creates the empty object ".cluster-" + identity. It is called repeatedly, and its failure fails no write.
 	MarkCluster(ctx context.Context, identity string) error
@@ -81,7 +85,8 @@ func (s *session) noteKeyUse(ctx context.Context, subject string) error {
 		use.ClusterIdentity = s.owner.Cluster.Identity(ctx)
 	}
 	err := folder.noteUse(subject, use)
-	// A program that may only read keys can still seal, and a deletion removes drafts.
+	// Recording a use is optional. A program with read-only access must still encrypt, and a concurrent deletion
+	// removes temporary files.
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -1,4 +1,6 @@
-// Keeps sealed values out of the texts that the broker must match. See "Keys" in docs/reference/codec-format.md.
+// Keeps encrypted ("sealed") values out of identifiers such as ids, correlation keys and tags, here called "keys". The
+// broker must compare these, so they are sent in plain text, and would leak the value. Both sides are compared by their
+// letters and digits in lower case. See "Keys" in docs/reference/codec-format.md.
 
 package codec
 
@@ -33,7 +35,7 @@ func (s *session) noteForKeys(name, value string) {
 	}
 }
 
-// nameIn returns the name of a sealed value that a key has for certain.
+// nameIn returns the variable name of a sealed value that the key certainly contains, or "".
 func (s *session) nameIn(key string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,14 +61,14 @@ func (s *session) CheckKeys(values any, keys ...string) error {
 	if cmp.Or(keys...) == "" || s.codec.encrypt.Keys == nil {
 		return nil
 	}
-	// Encode refuses what cannot be written.
+	// Errors are ignored here, because Encode reports them afterwards.
 	text, _ := variables.Encode(values)
 	tree, _ := treeOf(text)
 	_, _ = s.noteSealed("", tree)
 	return s.checkKeys(true, keys...)
 }
 
-// checkKeys fails for a certain match if it refuses, and warns of any other.
+// checkKeys fails if refuses is set and a key certainly contains a sealed value. It warns of any other match.
 func (s *session) checkKeys(refuses bool, keys ...string) error {
 	for _, key := range keys {
 		name := s.nameIn(key)

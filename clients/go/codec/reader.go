@@ -1,4 +1,6 @@
-// Opens envelopes. See "Reading" in docs/reference/codec-format.md.
+// Decodes values: replaces each "envelope" by the value that it stands for. An envelope is a JSON object that holds
+// binary or encrypted data, or refers to a value in an object store (a "reference"). Encrypted data belongs to a
+// "subject", such as a customer. See "Reading" in docs/reference/codec-format.md.
 
 package codec
 
@@ -7,13 +9,14 @@ import (
 	"unicode/utf8"
 )
 
-// A treatment says what becomes of a reference.
+// A treatment says what to do with a reference: load its value, leave it to be loaded later, or refuse it as malformed.
 type treatment int
 
 const (
 	load treatment = iota
 	leave
-	// leaveInList also leaves a value whose key is gone: its list may have other subjects, too.
+	// leaveInList also leaves a value whose key is deleted or missing: its list may have the data of other subjects,
+	// which must stay usable.
 	leaveInList
 	refuse
 )
@@ -79,7 +82,7 @@ func (p *pass) open(name string, e envelope) (any, error) {
 	return p.read(name, tree, refuse)
 }
 
-// loadLeft loads the references that were left in a value which is otherwise open.
+// loadLeft loads the references that were left in a value which is otherwise decoded.
 func (p *pass) loadLeft(name string, tree any) (any, error) {
 	if e, isLeft := p.leftReference(tree); isLeft {
 		return p.open(name, e)

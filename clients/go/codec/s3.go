@@ -1,4 +1,4 @@
-// An object store in Amazon S3 or a compatible service.
+// An object store in Amazon S3 or a compatible service, for the large values that the codec keeps out of the broker.
 
 package codec
 

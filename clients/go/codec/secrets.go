@@ -1,4 +1,5 @@
-// Keeps the values that a job has opened out of its texts. See "Texts" in docs/reference/codec-format.md.
+// Remembers the encrypted ("sealed") values that a job has decrypted ("opened"), and redacts them from its error
+// messages and log lines, which the broker stores in plain text. See "Texts" in docs/reference/codec-format.md.
 
 package codec
 
@@ -19,7 +20,7 @@ const (
 	// often has common words.
 	secretLengthMin = 4
 	resultLengthMin = 8
-	// headLength characters at its beginning give a value away that was cut.
+	// A truncated value is redacted too, if at least headLength of its first characters appear.
 	headLength = 16
 	// A value with so many bytes is recognized in Base64.
 	base64BytesMin, base64BytesMax = 5, 256
@@ -59,7 +60,8 @@ func (s *session) noteSecrets(name string, tree any) {
 	}
 }
 
-// notePersonal notes the other forms of a value. The session is locked.
+// notePersonal remembers the other forms in which a value is recognized: its fragments, and its Base64. The session is
+// locked.
 func (s *session) notePersonal(value string) {
 	if !s.fragments.add(value) {
 		s.whole = append(s.whole, value)
@@ -67,7 +69,8 @@ func (s *session) notePersonal(value string) {
 	if len(value) < base64BytesMin || len(value) > base64BytesMax {
 		return
 	}
-	// For each place in a group of bytes, these are the characters that only the value decides.
+	// Inside longer data, the value can have three byte alignments. For each, take the Base64 characters that do not
+	// depend on neighbouring bytes.
 	for shift := range 3 {
 		shifted := append(make([]byte, shift), value...)
 		for _, alphabet := range []*base64.Encoding{base64.StdEncoding, base64.URLEncoding} {

@@ -1,4 +1,7 @@
-// Reads and writes the values of one job, or of one call of the client.
+// Encodes and decodes the values of one job, or of one call of the client.
+//
+// To "seal" is to encrypt with the key of a "subject", such as a customer, and to "open" is to decrypt. A sealed,
+// binary or offloaded value travels as a JSON object, its "envelope". That of an offloaded value is a "reference".
 
 package codec
 
@@ -13,7 +16,8 @@ import (
 	"millrace.dev/clients/go/internal/variables"
 )
 
-// A session remembers what its job came with.
+// A session remembers the sealed values with which its job has arrived, to seal its results alike and to redact its
+// messages.
 type session struct {
 	codec *Codec
 	owner variables.Owner
@@ -27,21 +31,23 @@ type session struct {
 	hasMoreSubjects bool
 	// left are the references that were not loaded, and the values in lists whose key is gone.
 	left map[envelope]bool
-	// opened has the texts and numbers of the sealed values.
+	// opened has the strings and numbers of the sealed values, which are redacted from messages.
 	opened    map[string]bool
 	fragments fragments
-	// whole has the values that keep a name out of the journal, although they have no fragments.
+	// whole has Base64 forms, and the values that the fuzzy matcher fragments does not cover. A step whose name
+	// contains one gets an alias.
 	whole []string
-	// valueNames has the names of values, by the form in which keys are compared with them.
+	// valueNames has the variable name of each sealed value, by its letters and digits in lower case, to check ids
+	// against.
 	valueNames map[string]string
-	// texts has the key of textSubject, if texts are sealed.
+	// texts has the cached key of textSubject, if error messages and log lines are sealed.
 	texts       *pass
 	textSubject string
 
-	// aliases has those of steps by their names, and names is its inverse.
+	// aliases maps the real names of steps to their aliases in the journal, and names is its inverse.
 	aliases, names sync.Map
-	// The journal decides whether all names are sealed, not the option: a worker does not see open
-	// entries, and would open one again under another name.
+	// sealsAll: every journal entry gets an alias. An existing journal decides this, not the option: a worker does not
+	// see pending sleeps, waits and calls, and would start them again under another name.
 	sealsAll, hasJournal atomic.Bool
 }
 
@@ -137,7 +143,8 @@ func (s *session) EncodeResult(ctx context.Context, value any) (string, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A result has no name that could say whether it is secret.
+		// A step's result has no variable name that could say whether it is secret, so it is sealed whenever the job
+		// has a subject.
 		subject, err := s.subjectOfStep(packed)
 		if err != nil {
 			return nil, err

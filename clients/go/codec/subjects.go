@@ -1,4 +1,6 @@
-// Which names are sealed, and for whom. See "The subject" in docs/reference/codec-format.md.
+// Decides which members the codec encrypts ("seals"), and with the key of which "subject": the owner of the data, such
+// as a customer. The subject is normally the value of a configured variable, such as customerId. See "The subject" in
+// docs/reference/codec-format.md.
 
 package codec
 
@@ -13,7 +15,7 @@ import (
 // exactFloatMax is the largest whole number that all languages read from a fraction or an exponent.
 const exactFloatMax = 1<<53 - 1
 
-// inherited is the variable in which a call passes its subject on. No handler sees it.
+// inherited is the variable in which a job passes its subject on to a job or process that it calls. No handler sees it.
 const inherited = "millrace:subject"
 
 // subjectIn returns the subject variable of an object, or else around.
@@ -25,8 +27,9 @@ func (s *session) subjectIn(tree, around any) any {
 	return around
 }
 
-// subjectOfPass returns that of a pass of a multi-instance activity, which also sees all others: the only
-// one that its variables, as the broker has them, name at their top.
+// subjectOfPass returns the subject of one iteration of a multi-instance activity, which also sees the list with the
+// subjects of all other iterations. It is the subject that the top-level variables name, if there is exactly one. tree
+// is still encoded.
 func (s *session) subjectOfPass(tree any) (only any) {
 	members, _ := tree.(map[string]any)
 	if members["loopCounter"] == nil || s.codec.encrypt.Keys == nil {
@@ -47,7 +50,7 @@ func (s *session) subjectOfPass(tree any) (only any) {
 	return only
 }
 
-// subjectOfJob takes the variables as they were read, and as the broker has them. The session is locked.
+// subjectOfJob takes the job's variables both decoded (read) and encoded (tree). The session is locked.
 func (s *session) subjectOfJob(read, tree any) any {
 	if own := s.subjectIn(read, ""); own != "" {
 		return own
@@ -93,7 +96,8 @@ func (s *session) subjectOf(name string, value, nearest any) (string, error) {
 	return "", fail(NoSubject, "expected a subject whose key seals %q, but there is none. Add the variable %q to the same variables", name, s.codec.encrypt.Subject)
 }
 
-// subjectOfStep returns that of a result, or else the job's, if the job has any. Of several, any is better than none.
+// subjectOfStep returns the subject for the result of a durable step: the one that the result names, or else the job's.
+// If the job has several, the first is taken, because that is safer than no encryption. If it has none, there is none.
 func (s *session) subjectOfStep(result any) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,4 +1,5 @@
-// Seals a text as a whole. See "Sealed texts" in docs/reference/codec-format.md.
+// Encrypts ("seals") an entire error message or log line with the key of a subject, such as a customer. The text is
+// replaced by an "envelope", a JSON object with the ciphertext. See "Sealed texts" in docs/reference/codec-format.md.
 
 package codec
 
@@ -16,7 +17,7 @@ func (p *pass) sealText(text, subject string) (string, error) {
 	return string(sealed), err
 }
 
-// openText returns any text but a sealed one as it is.
+// openText decrypts a sealed text, and returns any other text as it is.
 func (p *pass) openText(text string) (string, error) {
 	tree, _ := treeOf(text)
 	members, _ := tree.(map[string]any)
@@ -31,7 +32,7 @@ func (p *pass) openText(text string) (string, error) {
 	return string(payload), err
 }
 
-// prepareTexts fetches their key, because a log line cannot wait for it.
+// prepareTexts fetches the key for the job's texts now, because a log call cannot wait for the key store.
 func (s *session) prepareTexts(ctx context.Context) error {
 	subject, err := s.subjectOfStep(nil)
 	if err != nil || subject == "" {

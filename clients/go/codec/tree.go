@@ -1,4 +1,5 @@
-// Values as trees: those of encoding/json with json.Number, and with []byte and envelope as leaves.
+// Helpers for the trees on which the codec works. A tree is JSON as encoding/json decodes it, with json.Number for
+// numbers. Its leaves can also be []byte, or an envelope, which stands for an encrypted or offloaded value.
 
 package codec
 
@@ -40,7 +41,7 @@ func mapParts(tree any, name string, change func(name string, part any) (any, er
 		return items, nil
 	case map[string]any:
 		members := make(map[string]any, len(parts))
-		// In order, so that the same values give the same failure and the same first subject.
+		// Sorted, so that the same values always give the same error and are encrypted in the same way.
 		for _, name := range slices.Sorted(maps.Keys(parts)) {
 			if members[name], err = change(name, parts[name]); err != nil {
 				return nil, err

@@ -1,4 +1,4 @@
-// Tells of what the codec cannot protect.
+// Warnings for cases in which the codec cannot protect data, but which do not justify failing the call.
 
 package codec
 

@@ -1,5 +1,7 @@
-// Seals and stores values. See "Writing" in docs/reference/codec-format.md. nearest is the value of the
-// subject variable beside or around a value.
+// Encodes values. It encrypts ("seals") the configured members with the key of their subject, such as a customer, and
+// offloads ("stores") large values to an object store. Each such value becomes an "envelope", a JSON object, and a
+// stored one is a "reference". nearest is always the value of the closest subject variable. See "Writing" in
+// docs/reference/codec-format.md.
 
 package codec
 
@@ -9,13 +11,14 @@ import (
 )
 
 const (
-	// storedItemsMax: each item of a longer list could not have an object of its own in reasonable time.
+	// storedItemsMax is the longest list that is stored item by item. A longer one would need too many uploads.
 	storedItemsMax = 1_000
-	// Items are large if largeItems of them exceed the threshold.
+	// A list is stored item by item only if largeItems of its average items together exceed the size threshold.
 	largeItems = 16
 )
 
-// pack escapes names, and finds the references that a handler passes on.
+// pack escapes member names that could be taken for an envelope, and recognizes the references that a handler passes
+// on.
 func (p *pass) pack(name string, tree any) (any, error) {
 	if e, isLeft := p.leftReference(tree); isLeft {
 		return e, nil
@@ -41,7 +44,8 @@ func (p *pass) writeVariables(packed any) (any, error) {
 	})
 }
 
-// writeList stores large items one by one: a multi-instance activity can run over such a list.
+// writeList stores large items one by one. That keeps the variable a list, over which a multi-instance activity can
+// iterate.
 func (p *pass) writeList(items []any, nearest any) (any, error) {
 	sealed, err := p.sealMembers(items, nearest)
 	if err != nil {
@@ -105,7 +109,8 @@ func (p *pass) enclose(packed any, subject string, nearest any, bytesMax int) (a
 	return p.wrap(kind, payload, subject, len(payload) > bytesMax)
 }
 
-// withoutReferences loads them, since millrace sweep could not see them in a payload.
+// withoutReferences replaces references by their values. Hidden inside another envelope, they would be invisible to the
+// store's garbage collection.
 func (p *pass) withoutReferences(name string, packed any) (any, error) {
 	e, isEnvelope := packed.(envelope)
 	if !isEnvelope || e.object == "" {

@@ -13,12 +13,13 @@ import (
 // API returns a typed method for each call of the contract, such as those for runs, searches, batch operations and user tasks.
 func (c *Client) API() api.Client { return api.New(transport{client: c}) }
 
-// watchedAPI calls failed after each attempt that has failed. It may change the request of the wire for the next one.
+// watchedAPI returns an API that calls failed after each failed attempt. That may change the protobuf request for the
+// next one.
 func (c *Client) watchedAPI(failed func(request any, failure *Error)) api.Client {
 	return api.New(transport{client: c, failed: failed})
 }
 
-// wireAnswer makes a generated call for a method that returns messages of the wire.
+// wireAnswer makes a generated call, and returns its raw protobuf response instead of the converted one.
 func wireAnswer[Wire, Request, Response any](
 	ctx context.Context, c *Client, call func(api.Client, context.Context, Request) (Response, error), request Request,
 ) (*Wire, error) {

@@ -10,13 +10,13 @@ import (
 	"millrace.dev/clients/go/internal/variables"
 )
 
-// A Codec seals variables and stores large ones. Package codec makes one.
+// A Codec encrypts variables and offloads large ones to an object store. Package codec makes one.
 type Codec interface{ variables.Codec }
 
 // Codec returns that of the options, or nil.
 func (c *Client) Codec() Codec { return c.connection.options.Codec }
 
-// encodeFor writes variables. keys go to the broker with them, in plain.
+// encodeFor writes variables. keys are ids that the broker gets unencrypted, which the codec checks for secret values.
 func (c *Client) encodeFor(ctx context.Context, tenantID string, values any, keys ...string) (text string, err error) {
 	switch encoded := values.(type) {
 	case hooks.Encoded:
@@ -43,7 +43,7 @@ func (c *Client) encodeFor(ctx context.Context, tenantID string, values any, key
 	return text, nil
 }
 
-// opened returns the variables of an answer without envelopes.
+// opened returns the variables of an answer, decrypted and loaded by the codec.
 func (c *Client) opened(ctx context.Context, text string) (string, error) {
 	if c.Codec() == nil {
 		return text, nil

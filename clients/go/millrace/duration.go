@@ -1,3 +1,5 @@
+// Parses the durations of environment variables, in the forms that all SDKs accept.
+
 package millrace
 
 import (

@@ -1,3 +1,6 @@
+// Enqueues jobs, one or many at a time, so that the client's own retries never start a job twice. An enqueued job is a
+// "run".
+
 package millrace
 
 import (
@@ -183,7 +186,8 @@ func firstGroup(items []api.EnqueueJobRequest) []api.EnqueueJobRequest {
 	return group
 }
 
-// encodedJob writes the variables ahead of the call: a bad job must stop all groups, and a repeated one must not be stored twice.
+// encodedJob encodes the variables before any call: a bad job must stop all groups, and a retry must not upload its
+// values again.
 func (c *Client) encodedJob(ctx context.Context, request EnqueueRequest) (api.EnqueueJobRequest, error) {
 	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, append(request.Tags.Values(), request.ID, request.Sequence, request.Queue)...)
 	request.Variables = hooks.Encoded(text)
@@ -191,7 +195,8 @@ func (c *Client) encodedJob(ctx context.Context, request EnqueueRequest) (api.En
 	return valueOf(job), cmp.Or(err, refusal)
 }
 
-// typed converts a request. isOld gives its run format 0 and the defaults of that.
+// typed converts a request. isOld: the caller is a handler whose run an old release has started, so the new run gets
+// that release's data format (0) and defaults.
 func (r EnqueueRequest) typed(isOld bool) (*api.EnqueueJobRequest, error) {
 	job := &api.EnqueueJobRequest{
 		Type: r.Type, Variables: r.Variables, TenantID: r.TenantID, ID: r.ID, KeepID: kept(r.KeepID), Options: r.Options.typed(),
@@ -219,7 +224,8 @@ func (r EnqueueRequest) typed(isOld bool) (*api.EnqueueJobRequest, error) {
 	return job, nil
 }
 
-// letLatestWin asks for one pending run, which the broker has for "after" with a debounce. That may take no time.
+// letLatestWin makes the broker keep one pending run for the id, which takes the latest input. The broker does so for
+// "after" with a debounce, so a plain "after" is sent with a longest wait of 0.
 func letLatestWin(job *api.EnqueueJobRequest) {
 	after := api.IfExists(IfExistsAfter)
 	if job.Debounce > 0 {
@@ -253,8 +259,8 @@ func (o JobOptions) typed() *api.JobOptions {
 	}
 }
 
-// enqueueOne gives each try a new request id while none can have been written: that leads past a
-// partition that is down.
+// enqueueOne gives each try a new request id as long as no try can have been written. The request id chooses the
+// partition, so that avoids one that is down.
 func (c *Client) enqueueOne(ctx context.Context, job api.EnqueueJobRequest, isUnwritten bool) (Run, error) {
 	if isUnwritten {
 		job.RequestID, job.RequestPart = "", 0
@@ -309,8 +315,8 @@ func (e *Error) isUnwritten() bool {
 	return e.Unsent || e.Code == ResourceExhausted || e.TypedReason() == "NOT_WRITTEN"
 }
 
-// enqueueError: a new call of the program has a new request id, so after an unknown outcome only an id
-// makes it harmless.
+// enqueueError marks an error as not retryable if the job may exist. A new call of the program would have a new request
+// id, and only the job's own id could reveal the repeat.
 func enqueueError(err error, job api.EnqueueJobRequest, isUnwritten bool) error {
 	failure, ok := errors.AsType[*Error](err)
 	if isUnwritten || (job.ID != "" && job.IfExists == "") || !ok || !failure.Retryable {

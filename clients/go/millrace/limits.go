@@ -1,3 +1,5 @@
+// Concurrency and rate limits of job types, which the cluster enforces over all workers.
+
 package millrace
 
 import (

@@ -1,3 +1,6 @@
+// Finds the machine-readable reason of a failed call, such as RATE_LIMITED. Millrace sends it in the status details.
+// For Zeebe and gRPC itself it is guessed from the error message.
+
 package millrace
 
 import (

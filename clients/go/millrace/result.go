@@ -1,3 +1,5 @@
+// Waits for the result of a run (an enqueued job) or of a process instance, by repeated long polls.
+
 package millrace
 
 import (

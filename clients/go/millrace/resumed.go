@@ -1,4 +1,5 @@
-// Opens a stream again when it breaks: docs/reference/following-runs.md, "Reconnecting".
+// Reopens a server stream of run events when it breaks, and continues at the last cursor. The rules are in
+// docs/reference/following-runs.md, "Reconnecting".
 
 package millrace
 
@@ -62,7 +63,7 @@ func (t transport) read(ctx context.Context, method string, request proto.Messag
 	if err != nil {
 		return err
 	}
-	// If one of these fails, the first receipt says why.
+	// If one of these fails, the first RecvMsg says why.
 	_, _ = opened.SendMsg(request), opened.CloseSend()
 	for {
 		response := answer.New().Interface()

@@ -1,3 +1,6 @@
+// The types of schedules, which start a job or a process by a cron rule or an interval. A "time" is one occurrence of
+// the rule, and a "run" is what that occurrence starts.
+
 package millrace
 
 import (
@@ -11,8 +14,9 @@ import (
 // Overlap says what happens at a time of a schedule while the run before has not ended.
 type Overlap string
 
-// The time does not start; it starts beside the other run; it waits; the other run is canceled. With OverlapAuto, it
-// waits behind a run that is being retried, Missed decides behind one that waits for a worker, and otherwise it does not start.
+// With OverlapSkip the time starts no run, with OverlapAllow its run starts beside the other, with OverlapQueue it
+// waits, and with OverlapReplace the other run is canceled. With OverlapAuto, it waits behind a run that is being
+// retried, Missed decides behind one that waits for a worker, and otherwise it is skipped.
 const (
 	OverlapSkip    Overlap = "skip"
 	OverlapAllow   Overlap = "allow"
@@ -24,7 +28,7 @@ const (
 // Missed says what happens to the times that have passed in an outage. Those of a pause start only with MissedAll.
 type Missed string
 
-// The latest one starts; none starts; the latest 100 start.
+// With MissedOnce the latest missed time starts a run, with MissedSkip none does, and with MissedAll the latest 100 do.
 const (
 	MissedOnce Missed = "once"
 	MissedSkip Missed = "skip"
@@ -139,7 +143,8 @@ func scheduleFrom(wire api.Schedule) Schedule {
 		},
 	}
 	if s.JobType != "" {
-		// Settings that are read and set again must keep a stored incident, which is an absent option.
+		// On the wire, "incident" is the absence of FailWhenExhausted. Name it, or settings that are read and set again
+		// would change to the default.
 		schedule.Settings.JobOptions.OnExhausted = cmp.Or(schedule.Settings.JobOptions.OnExhausted, ExhaustedIncident)
 	}
 	if run := wire.LastRun; run != nil {

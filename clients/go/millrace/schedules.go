@@ -1,3 +1,5 @@
+// The client's calls for schedules. A "time" is one occurrence of a schedule's rule, and a "run" is what it starts.
+
 package millrace
 
 import (
@@ -65,7 +67,8 @@ func (s Schedules) Get(ctx context.Context, id string) (Schedule, error) {
 	return s.opened(ctx, answer.Schedule)
 }
 
-// opened returns a schedule whose variables cannot be opened without them, and the error.
+// opened converts a schedule, and decodes its variables. If that fails, it returns the schedule without them, and the
+// error.
 func (s Schedules) opened(ctx context.Context, wire api.Schedule) (schedule Schedule, err error) {
 	schedule = scheduleFrom(wire)
 	stored, _ := wire.Settings.Variables.(api.Variables)

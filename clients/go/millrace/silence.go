@@ -1,5 +1,7 @@
-// Ends the calls of a frozen gateway: docs/reference/worker-protocol.md, "Silent gateways". Keepalive would take a minute,
-// because Zeebe's gateways punish more frequent pings.
+// Detects a frozen gateway, and ends its calls so that they can be retried on another one. A gateway that has sent
+// nothing for a second gets health checks. If it misses them while another gateway answers, it counts as "silent".
+// gRPC's keepalive would take a minute, because Zeebe's gateways punish more frequent pings. See "Silent gateways" in
+// docs/reference/worker-protocol.md.
 
 package millrace
 
@@ -69,7 +71,7 @@ func (w *silenceWatch) close() {
 
 // keep watches one gateway until there is no call and it is not silent.
 func (w *silenceWatch) keep(gateway *watchedGateway) {
-	// Several looks in each silenceMax, so that reading needs no clock.
+	// Silence is counted in several checks per silenceMax, so that a read only sets a flag and needs no clock.
 	const looks = 4
 	for quiet := 0; !w.isClosed.Load(); {
 		time.Sleep(silenceMax / looks)
@@ -178,7 +180,7 @@ func (c watchedCredentials) ClientHandshake(ctx context.Context, authority strin
 	}
 	gateway.mu.Unlock()
 	if isSilent {
-		// A proxy in front of it would take the connection.
+		// Refuse it here, because a proxy in front of the silent gateway would still accept the connection.
 		return nil, nil, gateway.fallenSilent()
 	}
 	secured, info, err := c.TransportCredentials.ClientHandshake(ctx, authority, socket)

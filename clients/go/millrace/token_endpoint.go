@@ -1,3 +1,6 @@
+// Requests OAuth 2.0 tokens with client credentials, and turns the failures of the token endpoint into errors of the
+// client.
+
 package millrace
 
 import (

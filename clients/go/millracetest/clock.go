@@ -63,7 +63,8 @@ type clock struct {
 	api                         api.Client
 	address                     string
 	blockedAfter, settleTimeout time.Duration
-	// isStuck: the last wait was in vain, as for a handler that blocks in another process. The next one only looks.
+	// isStuck: the last wait timed out, as for a handler that blocks in another process. The next wait then checks only
+	// once.
 	isStuck atomic.Bool
 }
 

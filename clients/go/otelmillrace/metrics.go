@@ -41,7 +41,7 @@ func (m Metrics) Jobs() worker.Interceptor {
 			lasting := context.WithoutCancel(ctx)
 			ofType := metric.WithAttributes(attribute.String("millrace.job.type", job.Type), attribute.String("millrace.cluster", "default"))
 			active.Add(lasting, 1, ofType)
-			// It stays so after a panic.
+			// The outcome stays "fail" if the handler panics.
 			outcome, beganAt := "fail", time.Now()
 			defer func() {
 				active.Add(lasting, -1, ofType)

@@ -1,4 +1,5 @@
-// The column "options", and the limits for which the broker would refuse a row only after the commit.
+// The JSON column "options" of an outbox row, and its validation. The broker's limits are checked here, because the
+// broker itself would refuse a row only after the application's transaction has committed.
 
 package outbox
 
@@ -15,7 +16,8 @@ import (
 	"millrace.dev/clients/go/millrace"
 )
 
-// keepMin leaves the relay time for a few tries.
+// keepMin is the least time for which the broker must keep an id. It recognizes a repeat by that id, and the relay that
+// sends the row needs time for a few tries.
 const keepMin = 10 * time.Minute
 
 var overrides = []millrace.IfExists{millrace.IfExistsReplace, millrace.IfExistsFail, millrace.IfExistsAfter}
@@ -65,7 +67,7 @@ func checkJob(request *millrace.EnqueueRequest) error {
 	job, tags, room := request.Options, request.Tags.Values(), tagsMax
 	overridesID := slices.Contains(overrides, request.IfExists)
 	if overridesID || job.OnExhausted == millrace.ExhaustedFail || request.Sequence != "" {
-		// No id tells a repeat, so the relay adds a tag.
+		// The job's id cannot reveal a repeat in these cases, so the relay adds a tag of its own to find the run.
 		room--
 	}
 	switch {

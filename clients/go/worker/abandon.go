@@ -1,5 +1,5 @@
-// Handlers that go on although they were told to stop. Go cannot end a goroutine, so the worker goes
-// on without them.
+// Handlers that go on although they were told to stop. Go cannot end a goroutine, so the worker "abandons" such a
+// handler, and settles (finishes) its job without it. Each job holds a "credit", one of the worker's concurrency slots.
 
 package worker
 
@@ -45,9 +45,9 @@ func (h *heldJob) abandonTimed(ended <-chan struct{}) bool {
 	return true
 }
 
-// countAbandoned counts a handler that goes on. As many as the worker has credits need none. Beyond
-// that they keep theirs, or handlers that hang would fill the memory. The session is locked, and the
-// caller logs with the result when it is not.
+// countAbandoned counts a handler that goes on. Up to the worker's max, abandoned handlers run without a credit. Each
+// further one keeps its job's credit until it returns, or handlers that hang would fill the memory. The session is
+// locked. The caller calls report, which logs, after it has unlocked the session.
 func (h *heldJob) countAbandoned() (report func(reason string)) {
 	s, t := h.session, h.task
 	s.abandoned++
@@ -78,14 +78,14 @@ func (h *heldJob) abandonedReturned() {
 	}
 }
 
-// reportLate sends the result of an abandoned handler that never looked at its context. Without that,
-// work that takes longer than its last lease would never count. It is one try: the job is settled.
+// reportLate sends the result of an abandoned handler that never looked at its context, and so has finished its work.
+// Otherwise a job that always outlasts its lease would never complete. It tries only once, because the job is settled.
 func (h *heldJob) reportLate(end *outcome) {
 	s := h.session
 	s.mu.Lock()
 	counts, holder := h.isDecided && isFinished(end), h
 	if next := s.held[h.wire.Key]; next != nil {
-		// This worker has the job again, and so the lease token that counts.
+		// The job was delivered to this worker again, and only that delivery's lease token is valid.
 		holder = next
 	}
 	s.mu.Unlock()

@@ -1,5 +1,6 @@
-// One run of a handler: what it starts from, and what counts when it was told to stop. The rules are
-// those of the worker protocol, "Attempts".
+// An attempt is one call of a handler. This file says what an attempt starts from, and whether its result counts after
+// it was told to stop. A job is "lost" when it is canceled, its lease ends, the worker shuts down, or it is "parked":
+// back at the broker until a durable sleep, wait or call ends. The rules are those of the worker protocol, "Attempts".
 
 package worker
 
@@ -24,8 +25,8 @@ func Interrupted(err error) bool {
 		errors.Is(err, errHalted)
 }
 
-// An attempt is the context of one run of a handler. It notes whether the handler can have learnt
-// of its end, because the result of one that cannot is finished work.
+// An attempt is the context of one call of a handler. It records whether the handler may have noticed its cancellation.
+// If it has not, it cannot have stopped early, so its result is finished work and still counts.
 type attempt struct {
 	context.Context
 	// isWatched: the handler has taken the channel, or has derived a context.
@@ -222,14 +223,14 @@ func (h *heldJob) runTimed(a *attempt, handler Handler, job *Job) (any, error) {
 	return h.endAttempt(a, end.result, readable(end.err))
 }
 
-// timeOut returns the error of an attempt whose time is over. said is the error of its handler.
-// A BPMN error counts, so that a handler can answer its time-out with one.
+// timeOut returns the error of an attempt whose time is over. said is the error that its handler has returned. A BPMN
+// error is kept, so that a handler can answer its time-out with one.
 func (h *heldJob) timeOut(a *attempt, said error) error {
 	failure := fmt.Errorf("expected the handler to end within its timeout of %s, but it did not: %w", h.task.timeout, context.DeadlineExceeded)
 	if errors.As(said, new(*BPMNError)) {
 		failure = said
 	} else if said != nil && said != context.DeadlineExceeded {
-		// Only as text: a Failure in it decides nothing.
+		// It is not wrapped, so that a Failure in it cannot choose the retries or the backoff.
 		failure = fmt.Errorf("%w. It then said: %v", failure, said)
 	}
 	h.session.mu.Lock()
@@ -243,8 +244,8 @@ func (h *heldJob) timeOut(a *attempt, said error) error {
 	return failure
 }
 
-// verdict returns what is sent for a job whose interceptors have returned this outcome: nil for
-// nothing. The session is locked.
+// verdict returns the outcome to send for a job whose interceptors have returned end, or nil to send nothing. The
+// session is locked.
 func (h *heldJob) verdict(end *outcome, now time.Time) *outcome {
 	counts := end != nil && (h.lost == nil || h.isDecided)
 	h.checkLease(now)

@@ -1,4 +1,5 @@
-// Replays the journals of open runs against new code.
+// Tests new handler code against unfinished runs (enqueued jobs). It replays the handler against each run's journal,
+// the record of its durable steps. A run "departs" if the handler no longer matches that record.
 
 package worker
 
@@ -36,8 +37,8 @@ type ReplayReport struct {
 	Departures []Departure
 }
 
-// A Departure is a run that a worker with the checked handler would hand back or stop, or could not undo. For an old journal, it
-// can also be a run whose path would stop a new run.
+// A Departure is a run that the checked handler could not continue or undo. For a run that an old release has started,
+// it can also mean that today's rules would refuse the same steps in a new run.
 type Departure struct {
 	Key int64
 	// ID is empty if the run has none.
@@ -124,7 +125,7 @@ func checkRun(ctx context.Context, client *millrace.Client, run api.Run, handler
 // replayDry returns why a job departs, or nil. The job has no lease token, so it sends no reports.
 func replayDry(ctx context.Context, client *millrace.Client, wire *gatewaypb.ActivatedJob, handler Handler) (problem error) {
 	var returned error
-	// The codec would store the outcome.
+	// The outcome is dropped, because a codec would otherwise upload it to its object store.
 	withoutOutcome := func(next Handler) Handler {
 		return func(ctx context.Context, job *Job) (any, error) {
 			_, returned = guarded(next)(ctx, job)

@@ -1,4 +1,6 @@
-// Leaves jobs in the broker while their handler keeps failing.
+// The circuit breaker: a worker stops taking jobs of a type while too many of them fail, so that they keep their
+// attempts during an outage. The "gate" of a job type switches its fetching on and off. circuitTriage decides which
+// failures count, and postpones jobs to find a good one for the trial.
 
 package worker
 
@@ -73,7 +75,7 @@ func (c *circuit) check() error {
 		c.task.jobType, c.CircuitBreaker)
 }
 
-// admit returns how a job goes back, or nil if its handler may begin.
+// admit returns the outcome that gives a job back to the broker, or nil if its handler may begin.
 func (c *circuit) admit(held *heldJob, attempt int) *outcome {
 	if c == nil {
 		return nil
@@ -109,7 +111,7 @@ func (c *circuit) closeDespite(trial *heldJob) {
 	}
 }
 
-// record takes what is sent for a job, or nil.
+// record counts the outcome that is sent for a job. end is nil if none is sent.
 func (c *circuit) record(held *heldJob, end *outcome) {
 	if c == nil {
 		return
@@ -136,10 +138,10 @@ func (c *circuit) record(held *heldJob, end *outcome) {
 	}
 }
 
-// blamesJob reports whether the error of a failed job is permanent, and so says nothing about the service. Without an error,
-// the result was unfit.
+// blamesJob reports whether the error of a failed job is permanent, and so says nothing about the service. A nil error
+// means that the handler's result could not be sent.
 func blamesJob(err error) bool {
-	// The journal also makes an ordinary error of a step permanent.
+	// Any recorded failure of a durable step is final, so ask whether its original error was permanent.
 	if step, ok := errors.AsType[*StepError](err); ok {
 		return step.Type == permanentType
 	}

@@ -1,4 +1,7 @@
-// Tells bad jobs from a broken service, by the rule of docs/reference/circuit-breaker.md.
+// Helps the circuit breaker to tell bad jobs from a broken service. A job that has failed before may itself be the
+// cause, so only first failures count. For the trial of a half-open circuit, a "search" picks a job with the fewest
+// failures. A worker cannot look into the broker's queue, so the search postpones jobs to see those behind them. Every
+// third search is "deep": it also looks for the newest such job. The rules are in docs/reference/circuit-breaker.md.
 
 package worker
 
@@ -12,7 +15,7 @@ const (
 	// One trial in deepTrialInterval is the newest job, because bad ones may fill the head of the queue.
 	deepTrialInterval = 3
 	passMin           = time.Second
-	// A deep pass takes so many times the reach, up to so many short passes.
+	// A deep pass lasts reachFactor times circuitTriage.reach, but at most as long as stretchMax ordinary passes.
 	reachFactor, stretchMax = 4, 10
 	// After streakMin failures in a row, retries yield to other jobs.
 	streakMin = 3
@@ -38,10 +41,11 @@ type circuitTriage struct {
 	search               *trialSearch
 	// Until restartsUntil, a job that has never failed restarts the search.
 	restartsUntil time.Time
-	// Jobs that a successful trial has overtaken are excused during so many first attempts.
+	// If a successful trial has skipped older jobs, these are probably bad. Failures of jobs below the serial number
+	// excusedBelow do not count during the next excuses first attempts.
 	excuses      int
 	excusedBelow int64
-	// The longest time that a first pass has needed for retries and known jobs.
+	// reach is the longest time that a first pass has needed to get past retries and jobs that it had seen before.
 	reach       time.Duration
 	newestKnown int64
 	// isYieldDue: a failure was counted, and no retry has yielded since.
@@ -65,7 +69,8 @@ func (t *circuitTriage) searchDelay(key int64, attempt int, now time.Time) time.
 	failures, isDeep := t.failuresOf(key, attempt), (t.failedTrials+1)%deepTrialInterval == 0
 	short := min(t.openFor, max(passMin, t.openFor/10))
 	if failures == 0 && (!isDeep || t.wasTrialRetry) {
-		// This trial may decide nothing, and must not use up the pass that looks for the jobs behind it.
+		// This trial may end without a decision. Restart the search, so that its time is not used up for the jobs
+		// behind this one.
 		if t.restartsUntil.IsZero() {
 			t.restartsUntil = now.Add(stretchMax * short)
 		}
@@ -106,7 +111,7 @@ func (t *circuitTriage) searchDelay(key int64, attempt int, now time.Time) time.
 	return pass
 }
 
-// record notes the end of a job that is no trial, and reports whether it belongs into the window.
+// record notes the end of a job that is no trial, and reports whether the circuit counts it.
 func (t *circuitTriage) record(key int64, attempt int, hasFailed bool) bool {
 	isFirst := t.remember(key, attempt, hasFailed) == 0
 	isExcused := t.excuses > 0 && key&serialMask < t.excusedBelow

@@ -1,4 +1,5 @@
-// Where the values of a job pass the codec of the client, if it has one.
+// Passes the values of a job through the client's payload codec, if it has one. The codec encrypts ("seals") values and
+// offloads ("stores") large ones. It also covers the job's journal, the record of its durable steps and calls.
 
 package worker
 
@@ -21,7 +22,7 @@ type jobCodec struct {
 	ctx context.Context
 }
 
-// valueFailure fails the job for good, unless a store has failed that may answer the next time.
+// valueFailure makes an error of the codec permanent, unless it is a temporary failure of a store.
 func valueFailure(err error) error {
 	if err == errReplay || variables.MayPass(err) {
 		return err
@@ -137,7 +138,8 @@ func (h *heldJob) redactOutcome(end *outcome) {
 	}
 }
 
-// inItsForm leaves the durations of an old journal in nanoseconds, so that the inputs of a fan-out keep their digest.
+// inItsForm converts durations to ISO 8601, except in a journal that an old release has begun. There they stay
+// nanoseconds, because the inputs of a CallAll must keep the digest that the journal has recorded.
 func (j *journal) inItsForm(value any) any {
 	if j.isOld() {
 		return value
@@ -154,7 +156,8 @@ func (e *execution) encodeResult(value any) (string, error) {
 	return variables.EncodeValue(value)
 }
 
-// inputEncoder returns what writes the inputs of the next call of this name. The codec stores none that will not be sent.
+// inputEncoder returns the function that encodes the inputs of the next call of this name. In a replay, the inputs are
+// not sent again, so the function then keeps the codec from uploading them.
 func (e *execution) inputEncoder(name string) func(input any) (string, error) {
 	j := e.journal
 	if j.held.codec == nil {
@@ -168,8 +171,8 @@ func (e *execution) inputEncoder(name string) func(input any) (string, error) {
 	return func(input any) (string, error) { return j.held.codec.EncodeCall(e.ctx, j.inItsForm(input)) }
 }
 
-// opened returns the value of an entry that is handed over. Its branch of a race is at work meanwhile, so
-// no later entry overtakes it.
+// opened decodes the value of a journal entry for the handler. Its branch of a race counts as busy meanwhile, so no
+// later entry overtakes it.
 func (e *execution) opened(text string, target any) (string, error) {
 	if codec := e.journal.held.codec; codec != nil {
 		return codec.DecodeResult(e.ctx, text)
@@ -177,7 +180,7 @@ func (e *execution) opened(text string, target any) (string, error) {
 	return text, variables.Unopened(text, target)
 }
 
-// loaded returns the variables of a job with the stored ones that target reads.
+// loaded returns the variables of a job, after it has loaded the offloaded ones that target has a field for.
 func (j *Job) loaded(target any) (string, error) {
 	if j.held == nil || j.held.codec == nil {
 		return j.Variables, variables.Unopened(j.Variables, target)

@@ -1,3 +1,5 @@
+// Keeps panics and runtime.Goexit in the user's code from ending the worker: they fail only their job.
+
 package worker
 
 import (
@@ -20,8 +22,7 @@ type PanicError struct {
 // Error has the value and the stack.
 func (e *PanicError) Error() string { return fmt.Sprintf("panic: %v\n%s", e.Value, e.Stack) }
 
-// run works on a job and reports its outcome, whatever the code of the user does. Beside the handler
-// that is the backoff function.
+// run works on a job and reports its outcome, even if the user's handler or backoff function panics or exits.
 func (s *session) run(held *heldJob) {
 	var end *outcome
 	var cause error

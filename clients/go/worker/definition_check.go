@@ -1,3 +1,7 @@
+// Applies the options of a worker's job definition to the runs (enqueued jobs) that it receives. An option that the
+// producer has left unset is taken from the definition. One that the producer has set differently stays, and causes a
+// warning.
+
 package worker
 
 import (
@@ -23,7 +27,8 @@ type definitionCheck struct {
 	reported sync.Map
 }
 
-// supply gives a new delivery the options that its caller has left unset. The broker takes them over only with the first failure.
+// supply applies the definition locally to the options that the producer has left unset. The broker learns of them only
+// with the first failure.
 func (c *definitionCheck) supply(job *gatewaypb.ActivatedJob) {
 	if c == nil {
 		return
@@ -69,7 +74,7 @@ func (c *definitionCheck) attach(job *gatewaypb.ActivatedJob, fail *millracepb.F
 }
 
 func (c *definitionCheck) compare(job *gatewaypb.ActivatedJob, log *slog.Logger) {
-	// The job of a process lacks the field.
+	// Only runs have this field. The job of a BPMN process has no such options.
 	if c == nil || job.RunFailsWhenExhausted == nil {
 		return
 	}

@@ -1,4 +1,4 @@
-// Calls Options.OnFailure.
+// Calls the user's hook Options.OnFailure when the broker has confirmed the failure of a job.
 
 package worker
 
@@ -26,8 +26,9 @@ func (h *heldJob) noteFailure(fail *millracepb.FailOutcome, cause error) {
 	h.session.failures.write(h, fail, cause)
 }
 
-// beginHook follows the confirmation of a failure. As many calls as the worker has credits need none. Each further one takes
-// one, or calls that hang would fill the memory. The session is locked.
+// beginHook starts the hook. Up to the worker's max, hooks run without a "credit" (a concurrency slot). Each further
+// one takes a credit, which slows down the fetching of jobs, or hooks that hang would fill the memory. The session is
+// locked.
 func (h *heldJob) beginHook() {
 	s := h.session
 	s.hooks++
@@ -45,7 +46,7 @@ func (h *heldJob) beginHook() {
 	}()
 }
 
-// detachedJob returns as much of the job as can be read, since that may be why it has failed.
+// detachedJob returns as much of the job as can be read. An unreadable value may be why it has failed.
 func (h *heldJob) detachedJob() *Job {
 	job, err := read(h.delivery(), nil)
 	if err != nil {

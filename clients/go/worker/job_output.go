@@ -1,4 +1,6 @@
-// What a handler emits. The rules are those of the worker protocol, "Output".
+// Sends the output that a handler emits to the broker, in order and in batches. A retried attempt or durable step emits
+// its output again, so each output carries the name of its step and a "repetition" number. The rules are those of the
+// worker protocol, "Output".
 
 package worker
 
@@ -26,11 +28,11 @@ var errNoOutput = errors.New("expected a Millrace broker for Emit, but this brok
 // A stepTry is one try of a step. All its tries have the same id.
 type stepTry struct {
 	name, id string
-	// repetition is 0 until it emits, and then one more than that of its output. The output of its job locks it.
+	// repetition is 0 until the try emits, and then one more than the number that is sent. output.mu guards it.
 	repetition uint32
 }
 
-// newTry reads the name, with its key, from an id. That has the id of the job before it, and a count behind.
+// newTry reads the step's name from its id, which is "<job id>:<name>:<count>".
 func newTry(id string) *stepTry {
 	return &stepTry{name: id[strings.Index(id, ":")+1 : strings.LastIndex(id, ":")], id: id}
 }
@@ -98,7 +100,7 @@ type output struct {
 	// added counts all outputs, and offset those that are stored or dropped.
 	added, offset uint32
 	failure       error
-	// attempt has last emitted. The repetitions are one more than those that are sent.
+	// attempt is the one that has emitted last. The repetition numbers here are one more than those that are sent.
 	attempt            *attempt
 	ofAttempt, highest uint32
 	ofStep             map[string]uint32
@@ -213,7 +215,7 @@ func (o *output) send(request *millracepb.EmitOutputRequest) error {
 	}
 }
 
-// stopJob raises an incident: Emit has returned for what is lost, so the job must not go on.
+// stopJob raises an incident: Emit has already returned for the lost output, so the job must not go on.
 func (o *output) stopJob(cause error) {
 	h, s := o.held, o.held.session
 	ctx, cancel := context.WithTimeout(s.commands, attemptTimeout)

@@ -74,7 +74,7 @@ func (j *Job) reporter() *reporter {
 	return h.reporter.Load()
 }
 
-// isReplaying reports whether the handler repeats what an earlier run has done.
+// isReplaying reports whether the handler is replaying durable steps that an earlier attempt has recorded.
 func (j *Job) isReplaying() bool {
 	steps := j.attempt.steps.Load()
 	return j.hasJournal && (steps == nil || !steps.isLive.Load())
@@ -96,10 +96,11 @@ type reporter struct {
 	warnOnce sync.Once
 
 	mu sync.Mutex
-	// The broker has not confirmed progress and lines.
+	// progress and lines are what the broker has not confirmed yet.
 	progress *millracepb.JobProgress
 	lines    []logLine
-	// first lines precede those. The broker knows of confirmed of them, and the others were dropped.
+	// first is the number of the first waiting line, and confirmed the number of lines that the broker knows of. The
+	// lines between the two were dropped.
 	first, confirmed uint32
 	// isDue: a timer is set, or its call is under way. isOff: the broker takes no reports.
 	isDue, isOff bool
@@ -188,7 +189,8 @@ func (r *reporter) send(ctx context.Context) error {
 	return nil
 }
 
-// call gives up the lock while it waits. Its lines stay until the broker has them, which knows them by the offset.
+// call releases the lock while it waits. Lines stay queued until they are confirmed, and the offset lets the broker
+// skip repeated ones.
 func (r *reporter) call(ctx context.Context) error {
 	var lines []*millracepb.LogLine
 	for _, line := range r.lines[:min(len(r.lines), linesPerCallMax)] {

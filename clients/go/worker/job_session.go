@@ -1,4 +1,5 @@
-// Carries the messages of a job stream by long polls or push, for networks without bidirectional streams.
+// Emulates the bidirectional job stream with separate calls for sending and receiving, for networks without such
+// streams. This "job session" receives by long polls, or by one open call (push). Offsets keep the messages in order.
 
 package worker
 
@@ -21,7 +22,7 @@ const (
 	exchangeTriesMax = 64
 	// exchangeLateMax is how much later than asked a gateway may answer.
 	exchangeLateMax = 30 * time.Second
-	// exchangeBytesMax: no message joins a call of this size, so that it stays below the 4 MB of a gateway.
+	// exchangeBytesMax: a call takes no further message at this size, so that it stays below the gateway's 4 MB.
 	exchangeBytesMax = 1_000_000
 	// The polls of a session follow each other without a pause, and a gateway lets none wait longer.
 	sessionPollMin, sessionPollMax = 500 * time.Millisecond, time.Minute
@@ -68,7 +69,7 @@ type jobSession struct {
 	wakeUp   chan struct{}
 
 	mu sync.Mutex
-	// outgoing is limited by the credits. A nil at its end closes our side.
+	// outgoing needs no bound, because the worker's concurrency limits the messages. A nil at its end closes our side.
 	outgoing []*millracepb.WorkRequest
 }
 

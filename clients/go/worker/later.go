@@ -24,10 +24,11 @@ func withLater(result any, err error) (any, error) {
 	return result, err
 }
 
-// leftForLater has no kind, because it is never sent.
+// leftForLater returns the outcome of such a job. It has no kind, because it is never sent.
 func leftForLater(key int64) *outcome { return &outcome{JobKey: key} }
 
-// handOver needs only one try: without it, the end of the lease counts as one lost lease.
+// handOver tells the broker that another program has the job. One try is enough: if it fails, the end of the lease
+// merely counts as one lost lease.
 func (s *session) handOver(held *heldJob) {
 	defer s.finish(held, endLater, nil)
 	request := &millracepb.HandOverJobRequest{JobKey: held.wire.Key, LeaseToken: held.delivery().GetJobLeaseToken()}

@@ -1,3 +1,6 @@
+// Ends polls and push streams gently. The broker may already have leased jobs that are on their way, and cancelling the
+// call at once would drop them.
+
 package worker
 
 import (
@@ -47,8 +50,8 @@ func (s *session) beginCall(stop context.Context) (ctx context.Context, end func
 	}
 }
 
-// awaitStoppingCalls waits for the end of the calls that are about to be cancelled. The gateway would
-// send a job that returns sooner to one of them.
+// awaitStoppingCalls waits for the end of the calls that are about to be cancelled. A job that is given back before
+// that could be sent to one of them.
 func (s *session) awaitStoppingCalls(ctx context.Context) {
 	var stopping []*openCall
 	s.mu.Lock()

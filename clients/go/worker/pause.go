@@ -1,4 +1,5 @@
-// Whether the jobs of a type are wanted. A user and a circuit breaker close the same gate, and all sources follow it.
+// Pausing a job type. Each type has a "gate", which the user or a circuit breaker can close. While it is closed, the
+// worker's polls and streams ask for no jobs of that type.
 
 package worker
 
@@ -107,7 +108,7 @@ func (j *jobStream) followGate(one *subscription) {
 		one.isLeaving = true
 		one.stream.unsubscribe(one)
 	case !isClosed && one.left != nil && j.session.demand.Err() == nil:
-		// The broker keeps the number in use until its batches are acknowledged.
+		// The broker keeps the subscription's number in use until the jobs that it has delivered are acknowledged.
 		one.left.acknowledge()
 		one.left.subscribe(one)
 		one.left = nil

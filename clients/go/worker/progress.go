@@ -1,3 +1,5 @@
+// Checkpoints: variables that a handler saves during an attempt, so that the next attempt can continue from them.
+
 package worker
 
 import (
@@ -50,7 +52,7 @@ func (j *Job) saveProgress(values any) error {
 	if h.loneStep.Load() != nil {
 		inStep = proto.Bool(true)
 	}
-	// A checkpoint keeps the output that the broker has by then.
+	// Send the emitted output first: a checkpoint covers all output that the broker has when it arrives.
 	h.output.Load().flush()
 	// One at a time, so that an older checkpoint never overwrites a newer one.
 	h.progress.Lock()

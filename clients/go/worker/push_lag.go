@@ -1,6 +1,6 @@
-// Notices when jobs may have waited in the buffers of a push stream for a good part of their lease.
-// Nobody renews those leases: their tokens would be out of date, and their lost leases would become
-// incidents.
+// Notices when jobs may have waited in the buffers of a push stream for a good part of their lease. The worker cannot
+// renew the lease of a job that it has not read yet. Such leases would expire, and a job that loses too many leases
+// fails. So the worker ends a stream that lags, and polls until it has caught up.
 
 package worker
 
@@ -28,10 +28,10 @@ var errLagged = errors.New("the worker is behind its push stream")
 type pushLag struct {
 	lease    time.Duration
 	openedAt time.Time
-	// leastMs is the least distance between the arrival of a job and its deadline: that of the job
-	// that has waited least.
+	// leastMs is the smallest value of arrival time minus deadline so far. It belongs to the job that has waited least,
+	// so it tells how much longer the others have waited.
 	leastMs int64
-	// due is zero when jobs have no lease tokens.
+	// due is when an unread job would have waited too long. It is zero when jobs have no lease tokens.
 	due time.Time
 }
 

@@ -1,5 +1,7 @@
-// Keeps the running handlers within max. Credits do that until a handler stays: it lends its credit to another job, and may want to
-// go on while that one runs. All of it runs with the session locked.
+// Limits the running handlers of a worker to its max. Normally "credits" do that: the broker sends a job only for a
+// credit of the worker. But a handler may "stay" in memory during a short durable wait, to avoid a replay, and lends
+// its credit to other jobs meanwhile. When it continues, the broker may have sent a job for that credit. So each
+// handler also needs a slot, for which it may have to wait in line. All of this runs with the session locked.
 
 package worker
 
@@ -29,7 +31,7 @@ type slot struct {
 	stay   *stay
 }
 
-// A stay lasts from its write until the handler has a slot again.
+// A stay lasts from the journal write that begins the wait until the handler has a slot again.
 type stay struct {
 	beganAt            time.Time
 	timer              *time.Timer

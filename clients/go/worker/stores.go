@@ -1,4 +1,5 @@
-// How long a job waits for the stores of its codec, before its handler and after it.
+// Time limits and retries for the key store and the object store of the payload codec, which decodes a job's input
+// before its handler and encodes the result afterwards.
 
 package worker
 
@@ -53,8 +54,9 @@ func (t *task) inTime(ctx context.Context, work func(context.Context) (string, e
 	return apart(ctx, work)
 }
 
-// storeResult encodes the result of finished work, whose kind is "handler" or "step". While a store fails it repeats only that, and
-// then asks for an incident: a retry would repeat the work, and a failed run undo it.
+// storeResult encodes the result of finished work, whose kind is "handler" or "step". While a store fails, it retries
+// only the encoding. In the end it asks for an incident: a retry of the job would repeat the work, and a failed run
+// would undo it.
 func storeResult[T any](ctx context.Context, h *heldJob, kind string, encode func(context.Context) (T, error)) (T, error) {
 	limited, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -75,7 +77,7 @@ func storeResult[T any](ctx context.Context, h *heldJob, kind string, encode fun
 		}
 		wait := backoffAfter(failures, false)
 		if limited.Err() != nil || h.codec.ctx.Err() != nil || time.Now().Add(wait).After(endsAt) {
-			// Only as text, so that it no longer counts as an error that may pass.
+			// It is not wrapped, so that it no longer counts as a temporary error.
 			return value, checkError{fmt.Errorf("the %s has succeeded, but its result could not be stored: %v. Retrying the job runs the %s again", kind, err, kind)}
 		}
 		if failures == 1 {

@@ -1,3 +1,7 @@
+// Sends a worker's free "credits" (concurrency slots) over a job stream. The broker may send one job for each. They
+// belong either to one subscription (a job type), or to the stream's pool, which its subscriptions share. The type pool
+// is something else: it divides all credits of the worker among its sources.
+
 package worker
 
 import "millrace.dev/clients/go/millracepb"
@@ -5,14 +9,14 @@ import "millrace.dev/clients/go/millracepb"
 // poolNumber is the subscription that addresses the pool of a stream.
 const poolNumber = 0
 
-// creditChanges wait to be sent. A grant and a reclaim are never added up, because the broker answers
-// only a negative count, and the pool waits for that answer.
+// creditChanges wait to be sent. A grant and a reclaim are never added up, because the broker answers only a negative
+// count, and the worker's pool waits for that answer.
 type creditChanges struct {
 	granted, reclaimed int32
 }
 
-// A window keeps a pooled job type to its own max. Its credits are not those of the worker. It belongs
-// to the mutex of the pool.
+// A window enforces the max of a job type that uses the stream's pool: each of its jobs also takes a credit of its
+// subscription. These credits are counted apart from those of the worker. The mutex of the worker's pool guards it.
 type window struct {
 	// open are credits that the broker has and did not use; it keeps max of them.
 	open, max int

@@ -1,4 +1,6 @@
-// Package cluster asks for the identity with which a codec marks its stores.
+// Package cluster fetches and caches the identity of a client's cluster. The payload codec writes it into its object
+// store as a "mark", so that the garbage collection (millrace sweep) of another cluster does not delete this one's
+// objects.
 package cluster
 
 import (
@@ -13,7 +15,8 @@ import (
 
 const (
 	askTimeout = 3 * time.Second
-	// After keptFor, a write asks and marks again: a restore changes the identity, and an adoption removes the mark.
+	// After keptFor, a write fetches the identity and marks the store again. A restore changes the identity, and sweep
+	// --adopt from another cluster removes the mark.
 	keptFor = 30 * time.Second
 )
 
@@ -52,7 +55,8 @@ func (c *Cluster) Identity(ctx context.Context) string {
 	return c.identity
 }
 
-// Mark calls mark if it is due. A store whose policy allows only objects still works, and the next write tries again.
+// Mark calls mark, unless the store was marked since the identity was last fetched. After a failure, the next write
+// tries again.
 func (c *Cluster) Mark(ctx context.Context, mark func(ctx context.Context, identity string) error) error {
 	identity := c.Identity(ctx)
 	if identity == "" || c.isMarked.Load() {

@@ -1,4 +1,5 @@
-// Writes and reads values for the other SDKs. test/conformance/languages/codec-pairs.ts describes its lines.
+// A test program that encodes and decodes values with the Go codec, to check it against the codecs of the other SDKs.
+// Each line of its input is a command: test/conformance/languages/codec-pairs.ts describes them.
 package main
 
 import (

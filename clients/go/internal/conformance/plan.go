@@ -1,4 +1,5 @@
-// How the program follows a plan of durable steps.
+// Part of the conformance program of the Go SDK: performs the "plan" in a job's variables, a list of actions such as
+// durable steps, sleeps and waits. docs/conformance.md says what each action does.
 
 package main
 
@@ -54,7 +55,7 @@ func follow(ctx context.Context, job *worker.Job, plan []action) ([]any, error) 
 func (a action) act(ctx context.Context, job *worker.Job) (any, error) {
 	var duration time.Duration
 	if a.Ms != nil {
-		// A timeout of 0 would be none.
+		// The SDK takes a timeout of 0 for none, and a negative one for "at once".
 		duration = cmp.Or(milliseconds(*a.Ms), -1)
 	}
 	name := a.Name
@@ -141,7 +142,7 @@ func get(ctx context.Context, url string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Package http repeats a GET on a connection that it has used before.
+	// Package http would retry a GET that fails on a reused connection, which would run the step's effect twice.
 	request.Close = true
 	answer, err := http.DefaultClient.Do(request)
 	if err != nil {
@@ -290,7 +291,7 @@ func (a action) all(ctx context.Context, job *worker.Job) (any, error) {
 	return values, errors.Join(errs...)
 }
 
-// race stands for the language's own form, which the worker refuses.
+// race races plain goroutines instead of using worker.Race. The worker is expected to refuse that.
 func (a action) race(ctx context.Context, job *worker.Job) (any, error) {
 	branches := a.branches(job, make([][]any, len(a.Branches)))
 	type ending struct {

@@ -1,3 +1,6 @@
+// Part of the conformance program of the Go SDK: makes the client call on a run (result, retry or cancel) that a job
+// asks for.
+
 package main
 
 import (
@@ -10,7 +13,7 @@ import (
 	"millrace.dev/clients/go/millrace"
 )
 
-// reportCall makes a call of the run handle, and says how it has ended.
+// reportCall makes that call, and returns its outcome as the string that the scenario compares.
 func reportCall(ctx context.Context, wish wish) (string, error) {
 	client, err := millrace.New(millrace.Options{Addresses: []string{wish.Address}})
 	if err != nil {

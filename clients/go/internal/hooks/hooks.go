@@ -17,10 +17,10 @@ type ReplayEachStep struct{}
 // Workers has a [Worker] as the value for each one that runs in this process. The test kit waits for them.
 var Workers sync.Map
 
-// A Worker is what the test kit sees of one.
+// A Worker is what package millracetest sees of a running worker.
 type Worker struct {
 	Addresses []string
-	// AddActivity counts a handler as blocked when it has had its job for so long.
+	// AddActivity adds the worker's state to an Activity. A handler that has run for blockedAfter counts as blocked.
 	AddActivity func(to *Activity, blockedAfter time.Duration)
 }
 
@@ -51,7 +51,7 @@ type Encoded string
 type Caller struct {
 	JobKey     int64
 	LeaseToken string
-	// HasOldJournal: the new run gets format 0 and its defaults, which that handler expects.
+	// HasOldJournal: an old release has started the caller, so the new run gets the data format 0 and its defaults.
 	HasOldJournal bool
 }
 
@@ -66,7 +66,7 @@ type Transport interface {
 	Stream(ctx context.Context, path string, request proto.Message, answer protoreflect.MessageType, take func(proto.Message) bool) error
 	// Tenant returns that of the client for an empty id.
 	Tenant(id string) string
-	// Encode writes variables, which go to the broker with these keys in plain.
+	// Encode writes variables. keys are ids that the broker gets unencrypted, which the codec checks for secret values.
 	Encode(ctx context.Context, tenantID string, values any, keys []string) (string, error)
 	Decode(ctx context.Context, text string, target any) error
 	// Invalid returns the error for a request that cannot be written.

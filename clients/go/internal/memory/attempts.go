@@ -1,4 +1,5 @@
-// What a worker does with the job of a run. No lease ever ends.
+// The in-memory test broker's side of the worker calls: it activates, completes and fails the job of a run (an enqueued
+// job). No lease ever expires.
 
 package memory
 
@@ -83,7 +84,8 @@ func (b *broker) withJob(key int64, token string, change func(*run)) error {
 	return nil
 }
 
-// withOutcome is withJob, but gives a job back whose run was canceled under its handler.
+// withOutcome is withJob for an outcome. If the run was canceled while its handler ran, the outcome is dropped and the
+// job is offered again, so that a worker undoes its steps.
 func (b *broker) withOutcome(key int64, token string, change func(*run)) error {
 	return b.withJob(key, token, func(r *run) {
 		if r.state, r.token = waiting, ""; r.outcome == nil || r.isUndoDelivered {

@@ -1,4 +1,5 @@
-// Package memory keeps runs and their journals for millracetest. It serves the contract, so clients and workers are the real ones.
+// Package memory is the in-memory broker of millracetest. It keeps runs (enqueued jobs) and their journals, which
+// record durable steps, sleeps, waits and calls. It serves the real gRPC API, so tests use real clients and workers.
 // The rules are those of the worker protocol, "The broker's side".
 package memory
 
@@ -83,7 +84,7 @@ func unsupported(what string) error {
 	return status.Errorf(codes.Unimplemented, "millracetest.InMemory does not support %s. Use millracetest.Start", what)
 }
 
-// react settles all that can settle, and wakes the calls that wait.
+// react gives each pending journal entry its result if it can have one now, and wakes the calls that wait.
 func (b *broker) react() {
 	for slices.ContainsFunc(b.runs, (*run).settleNext) {
 		continue
@@ -123,7 +124,8 @@ func (b *broker) find(matches func(*run) bool) *run {
 	return nil
 }
 
-// advanceClock stops at each due time on its way, until the workers are idle.
+// advanceClock moves the clock. With WhenIdle, it stops at each due time on its way, and waits there until the workers
+// are idle.
 func (b *broker) advanceClock(ctx context.Context, request *millracepb.AdvanceClockRequest) (*millracepb.AdvanceClockResponse, error) {
 	wait := request.GetWhenIdle()
 	if wait == nil {

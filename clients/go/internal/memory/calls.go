@@ -1,4 +1,6 @@
-// The runs that a handler calls. A job whose type is the id of a process stands in for that process.
+// The in-memory test broker's child runs, which a handler starts with Call or with CallAll (a "fan-out"). Each call is
+// an entry of the caller's journal, and "settles" when it gets its result. There are no processes here: a job whose
+// type is the id of a process stands in for it.
 
 package memory
 
@@ -63,7 +65,8 @@ func (r *run) fanOutResult(entry *openEntry) *millracepb.JournalEntry {
 	return &millracepb.JournalEntry{FanOut: r.keepOutcomes(entry)}
 }
 
-// keepOutcomes stores those of a fan-out that settles. A child that has not ended counts as canceled.
+// keepOutcomes stores the outcomes of the children of a fan-out that settles. A child that has not ended counts as
+// canceled.
 func (r *run) keepOutcomes(entry *openEntry) *millracepb.FanOut {
 	all := entry.CallAll
 	outcomes := slices.Repeat([]*millracepb.JournalEntry{failure("Canceled", "the fan-out was stopped")}, int(all.Total))

@@ -1,4 +1,7 @@
-// The entries of a run, and when they settle.
+// The in-memory test broker's journal of a run (an enqueued job). It has an entry for each durable step, sleep, wait
+// and call of the handler. An entry is "open" until it "settles" with its result. A run whose handler only waits is
+// "parked", and is offered to a worker again when an entry settles. A worker "hands back" a run whose journal does not
+// match its code. A "fan-out" is one entry for many calls.
 
 package memory
 
@@ -28,11 +31,13 @@ type journal struct {
 	// open are sorted by their due times.
 	open    []*openEntry
 	fanOuts [][]*millracepb.JournalEntry
-	// decided are the races that have a winner. answered are those with a message that the handler has not acted on.
+	// decided are the races that have a winner. answered are the races in which a message has arrived that the handler
+	// has not seen yet.
 	decided, answered []string
 	// unfit is why the last worker has handed the run back.
 	unfit string
-	// hasProgress: the attempts are to be renewed. isUndoDelivered: the present attempt knows of the undo.
+	// hasProgress: the handler has got further, so the job gets all its attempts again. isUndoDelivered: the present
+	// attempt was told to undo its steps.
 	hasProgress, hasUndos, isUndoDelivered bool
 }
 
@@ -188,7 +193,7 @@ func (j *journal) hasLost(race *millracepb.Race) bool {
 	return slices.ContainsFunc(race.GetNames(), func(name string) bool { return slices.Contains(j.decided, name) })
 }
 
-// decide follows an entry that has settled.
+// decide records that a race has a winner, if the entry that has just settled decides it.
 func (j *journal) decide(race *millracepb.Race) {
 	if race.GetDecides() && !j.hasLost(race) {
 		j.decided = append(j.decided, race.Names[len(race.Names)-1])

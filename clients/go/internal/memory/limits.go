@@ -1,3 +1,5 @@
+// The real broker's limits on variables, which the in-memory test broker enforces too.
+
 package memory
 
 import (

@@ -1,4 +1,5 @@
-// Published messages, and the mailboxes of runs.
+// The in-memory test broker's messages: published ones, for which a handler waits by name and correlation key, and
+// those that are sent to the mailbox of one run (an enqueued job).
 
 package memory
 
@@ -14,16 +15,17 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-// A message has the JSON of a received one.
+// A message marshals to the JSON that a handler receives from its mailbox.
 type message struct {
 	Name string          `json:"name"`
 	Data json.RawMessage `json:"data"`
 
 	id, correlationKey string
 	keptUntil          int64
-	// takers are job types, each of which gets a published message once.
+	// takers are the job types that have received this published message. Each type gets it once.
 	takers []string
-	// openBelow is not 0 for an early message: only one run gets it, whose key is lower.
+	// openBelow is set for a message without a time to live that nobody awaited. Only one run gets it, and only one
+	// that existed already, so whose key is lower.
 	openBelow int64
 }
 

@@ -1,4 +1,5 @@
-// Runs from their start to their result.
+// The in-memory test broker's runs (enqueued jobs), from their start to their result. A run's journal records its
+// durable steps. A run that is canceled or fails for good first has a worker undo those steps.
 
 package memory
 
@@ -47,7 +48,7 @@ type run struct {
 	key, jobKey, enqueuedAt, dueAt, idKeptUntil int64
 	state                                       state
 	token                                       string
-	// stepCheckpoint has the variables that end with the step that has saved them.
+	// stepCheckpoint has the variables that a running step has saved. They are dropped when that step ends.
 	stepCheckpoint   string
 	attempt, retries int32
 	endedAt          *int64
@@ -108,7 +109,7 @@ func (r *run) end(outcome *millracepb.JournalEntry) {
 	}
 }
 
-// abort ends a run when its steps are undone.
+// abort ends a run with this outcome: at once, or after a worker has undone its steps if any has an undo.
 func (r *run) abort(outcome *millracepb.JournalEntry) {
 	switch {
 	case r.outcome != nil:

@@ -1,5 +1,5 @@
-// Package rowseal offers the codecs of a process to its outboxes, which have no client, so that no row holds a value that should
-// be sealed.
+// Package rowseal lets outboxes find the payload codecs of this process. An outbox has no client from which to take
+// one, but no row may hold in plain text a variable that a codec is configured to encrypt ("seal").
 package rowseal
 
 import (
@@ -12,7 +12,7 @@ import (
 
 var (
 	mu sync.RWMutex
-	// codecs has them by sealed name in lower case, and nil if several seal that name.
+	// codecs has the codec for each sealed name, in lower case, or nil if several codecs seal that name.
 	codecs = map[string]variables.Codec{}
 )
 
@@ -30,7 +30,7 @@ func Offer(codec variables.Codec, sealedNames []string) {
 	}
 }
 
-// CodecFor returns the codec that names a plain value of this JSON, or nil. It fails if there are several.
+// CodecFor returns the codec that must seal a member of this JSON, or nil. It fails if there are several.
 func CodecFor(text string) (variables.Codec, error) {
 	mu.RLock()
 	defer mu.RUnlock()
@@ -54,7 +54,8 @@ func CodecFor(text string) (variables.Codec, error) {
 	return found, err
 }
 
-// plainNamesIn returns the names, at any depth, of the members that are neither null nor an envelope.
+// plainNamesIn returns the names, at any depth, of the members that are neither null nor encoded already (an
+// "envelope").
 func plainNamesIn(tree any) (names []string) {
 	items, _ := tree.([]any)
 	for _, item := range items {

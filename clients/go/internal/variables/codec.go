@@ -1,4 +1,8 @@
-// What the client and the worker ask of package codec, which they do not import.
+// The interfaces through which the client and the worker use package codec without importing it.
+//
+// The codec encrypts ("seals") values with the key of a subject, such as a customer, and decrypts ("opens") them. It
+// also offloads ("stores") large values, and sends a "reference" in their place. In a job's journal, the record of its
+// durable steps, it replaces names that contain a sealed value by an alias.
 
 package variables
 
@@ -23,7 +27,7 @@ type Codec interface {
 	Fetched(declared []string) []string
 }
 
-// A Session is safe for many goroutines. In the texts that it has opened, binary values are Base64.
+// A Session is safe for many goroutines. In the JSON that it returns from decoding, binary values are Base64.
 type Session interface {
 	// Encode writes variables, and Decode opens them.
 	Encode(ctx context.Context, value any) (string, error)
@@ -50,7 +54,7 @@ type JobSession interface {
 	SealText(text string, bytesMax int) string
 	// IsSealed reports whether values of this name are sealed.
 	IsSealed(name string) bool
-	// CheckKeys fails or warns if a text that the broker must match has a sealed value of the job or of values.
+	// CheckKeys fails or warns if an id that is sent unencrypted contains a sealed value of the job or of values.
 	CheckKeys(values any, keys ...string) error
 	// ContinueJournal tells that the job has come with a journal, after its entries were revealed.
 	ContinueJournal()
@@ -59,12 +63,12 @@ type JobSession interface {
 	// HideStep seals the name and the message of a step where that is needed. Reveal undoes it.
 	HideStep(ctx context.Context, step Entry) (Entry, error)
 	Reveal(ctx context.Context, entry Entry) (Entry, error)
-	// HideOpen returns the name of a sleep, wait or call for the journal. A value is that of a step which
-	// must precede it to hold its name.
+	// HideOpen returns the name of a sleep, wait or call for the journal. If the result has a Value, a step with that
+	// value must be written first, to hold the encrypted real name.
 	HideOpen(ctx context.Context, name string, isSleep bool) (Entry, error)
 }
 
-// An Owner is what the stores are marked with.
+// An Owner is the cluster and tenant that the codec records as users of its stores.
 type Owner struct {
 	Cluster interface {
 		Identity(ctx context.Context) string
@@ -78,10 +82,11 @@ type Owner struct {
 // An Entry has the texts of a journal entry. Message is that of its failure.
 type Entry struct{ Name, Value, Message string }
 
-// The broker does not cut the envelope of a message, or of a log line, with so many bytes.
+// An error message or a log line is cut to these sizes before it is sealed, so that the broker does not cut the
+// ciphertext.
 const MessageBytesMax, LineBytesMax = 6_000, 400
 
-// MayPass reports whether an error is that of a store which may answer the next time.
+// MayPass reports whether an error is a temporary failure of a store.
 func MayPass(err error) bool {
 	var failure interface{ Retryable() bool }
 	return errors.As(err, &failure) && failure.Retryable()

@@ -23,23 +23,24 @@ var (
 	isoDuration = regexp.MustCompile(`^(-?)P(?:(\d+)D)?(?:T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?)?$`)
 )
 
-// InStandardForm returns what is written in place of a value. That is the value itself, unless it has a duration.
+// InStandardForm returns a copy of a value in which durations are ISO 8601 strings, or the value itself if it has none.
 func InStandardForm(value any) any {
 	if !hasDuration(reflect.ValueOf(value), 0) {
 		return value
 	}
 	var tree any
-	// Writing the value reports its problem.
+	// Errors are ignored here, because the caller gets them when it encodes the value.
 	if text, err := EncodeValue(value); err != nil || text == "" || Decode(text, &tree) != nil {
 		return value
 	}
 	return restorer{hasDurations: true}.restore(reflect.ValueOf(value), tree)
 }
 
-// readsItself: such a type expects what encoding/json has written.
+// readsItself reports whether a type has its own UnmarshalJSON. Its durations stay nanoseconds, which that method
+// expects.
 func readsItself(t reflect.Type) bool { return reflect.PointerTo(t).Implements(jsonUnmarshaler) }
 
-// hasDuration spares ordinary values the copy. It is true for one with a cycle.
+// hasDuration lets values without a duration skip the copy. It is also true for a value with a cycle.
 func hasDuration(value reflect.Value, depth int) bool {
 	switch value.Kind() {
 	case reflect.Pointer, reflect.Interface:

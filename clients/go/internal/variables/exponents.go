@@ -1,3 +1,6 @@
+// Writes very large floats with an exponent. The broker takes a number without one for an integer, and refuses it
+// beyond 64 bits.
+
 package variables
 
 import (

@@ -38,7 +38,7 @@ func (l *loss) within(step string) *loss {
 	return l
 }
 
-// mayHaveLoss spares ordinary variables the search: each loss leaves one of these traces in the JSON.
+// mayHaveLoss lets ordinary variables skip the search: each loss leaves {} or the replacement character in the JSON.
 func mayHaveLoss(text []byte) bool {
 	return bytes.Contains(text, []byte("{}")) || bytes.Contains(text, []byte(`\ufffd`)) || bytes.Contains(text, []byte("\uFFFD"))
 }

@@ -1,4 +1,5 @@
-// Compares a value with the copy that its JSON gives.
+// Checks that the result of a durable step survives a round trip through JSON. A replay gets the decoded copy, so
+// anything that JSON loses would make it differ from the first execution.
 
 package variables
 
@@ -50,7 +51,7 @@ func (c *comparison) within(step any, compare func(given, read reflect.Value), g
 	c.path = c.path[:len(c.path)-1]
 }
 
-// compare gets an invalid read where the copy has no Go type.
+// compare walks the given value beside its decoded copy. read is invalid where the copy has no value of the same type.
 func (c *comparison) compare(given, read reflect.Value) {
 	if c.loss != "" || len(c.path) > depthMax || isEmpty(given) {
 		return

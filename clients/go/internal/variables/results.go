@@ -1,5 +1,6 @@
-// A result of a run that is no object travels as {"value": result}, in all languages. A further member
-// records that, or that there was no result: see docs/reference/jobs.md.
+// The broker stores only JSON objects. So the result of a run (an enqueued job) that is no object travels as {"value":
+// result}, in all languages. The member "millrace:kind" says that it was wrapped, or that there was no result: see
+// docs/reference/jobs.md.
 
 package variables
 
@@ -28,7 +29,7 @@ func EncodeRunResult(result any, encode func(any) (string, error)) (string, erro
 	return text, err
 }
 
-// EncodePlainResult is EncodeRunResult without the record, for a run of format 0.
+// EncodePlainResult is EncodeRunResult without "millrace:kind", for a run that an old release has started.
 func EncodePlainResult(result any, encode func(any) (string, error)) (string, error) {
 	text, err := encode(result)
 	if errors.Is(err, ErrNoObject) {
@@ -48,7 +49,7 @@ func DecodeRunResult(text string, target any) error {
 	return decodeByType(text, target)
 }
 
-// decodeByType unwraps a result that has no record, for a target that takes no object.
+// decodeByType unwraps a result that lacks "millrace:kind", if the target takes no object.
 func decodeByType(text string, target any) error {
 	err := Decode(text, target)
 	var members map[string]json.RawMessage

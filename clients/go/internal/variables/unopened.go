@@ -1,4 +1,5 @@
-// Keeps a handler without a codec from taking an envelope for a value.
+// A payload codec sends an encrypted, offloaded or binary value as an "envelope", a JSON object with one special
+// member. This file keeps a handler without a codec from taking that object for the value.
 
 package variables
 
