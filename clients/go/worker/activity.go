@@ -1,4 +1,4 @@
-// What the test kit needs to tell a worker that is busy from one that a test holds up.
+// Lets the test kit (package millracetest) tell a worker that is busy from one whose handlers a test blocks on purpose.
 
 package worker
 

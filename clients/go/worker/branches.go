@@ -1,4 +1,5 @@
-// Work that a handler does side by side.
+// Runs branches of one handler side by side. The steps, sleeps, waits and calls of each branch are recorded in the
+// job's journal, so that the handler gets the same results, in the same order, when it runs again.
 
 package worker
 

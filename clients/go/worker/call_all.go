@@ -1,4 +1,6 @@
-// Fan-outs: one entry for many jobs, whose inputs and outcomes lie outside the limits of the journal.
+// Fan-outs: a handler starts many child jobs with one call of CallAll. The job's journal, which records what the
+// handler has done, gets a single entry for all of them. Their inputs and outcomes are sent separately, so they do not
+// count against the journal's size limits.
 
 package worker
 

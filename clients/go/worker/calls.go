@@ -1,4 +1,5 @@
-// The jobs and processes that a handler starts.
+// The child jobs and processes that a handler starts. Each start is recorded in the job's journal, so it is not
+// repeated when the handler runs again. A job that waits for a child can be "parked": no worker holds it meanwhile.
 
 package worker
 

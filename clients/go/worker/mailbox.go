@@ -1,4 +1,5 @@
-// Runs that live long: their mailbox, and their restart.
+// Support for long-lived runs (a run is an enqueued job): receiving messages from the run's mailbox, and restarting the
+// run. A job that waits for a message can be "parked": no worker holds it meanwhile.
 
 package worker
 

@@ -1,4 +1,4 @@
-// How the code of a step runs, and when it is tried again.
+// Runs the user's code of a durable step (see Step), and decides whether and when a failed try is repeated.
 
 package worker
 
@@ -23,7 +23,8 @@ type stepCall struct {
 	readBack func(result any) (change string, err error)
 }
 
-// The value of a failed try says whether another one follows, so that other attempts do not change the past.
+// A failed try is recorded in the job's journal with one of these values, which says whether another try follows. A
+// replay then takes the same path even if the step's number of attempts has been changed since.
 const (
 	retriedMark = `{"retried":true}`
 	finalMark   = `{"retried":false}`

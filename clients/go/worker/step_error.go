@@ -1,3 +1,6 @@
+// Converts the result or error of a durable step (see Step) to an entry of the job's journal, and back. The journal is
+// the record from which a handler that runs again gets the outcomes of its earlier steps.
+
 package worker
 
 import (

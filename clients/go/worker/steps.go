@@ -1,4 +1,6 @@
-// Durable steps, as handlers see them. The rules are those of the worker protocol, "Durable steps".
+// Durable steps, as handlers see them. The broker records the outcome of each step, sleep, wait and call in the job's
+// journal. When the handler runs again (a replay), it gets the recorded outcomes instead of repeating the work. A job
+// that waits can be "parked": no worker holds it until it wakes. The rules are in the worker protocol, "Durable steps".
 
 package worker
 
