@@ -14,13 +14,17 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Carries the binary values of one JSON text between a mapper and the codec. In the text, each is a
- * placeholder that begins with a random mark.
+ * Carries the binary values of one JSON document between Jackson and the payload codec, which
+ * encrypts and offloads variables. JSON has no binary type, and the codec could not tell Base64
+ * from an ordinary string. So each {@code byte[]} stays in this list, and the document gets a
+ * placeholder string: a random prefix and the index.
  */
 final class Binaries {
   private final List<byte[]> values = new ArrayList<>();
 
-  /** Null until the first value. */
+  /**
+   * The random prefix, which keeps user data from looking like a placeholder. Made on first use.
+   */
   private String mark;
 
   String placeholderOf(byte[] bytes) {
@@ -31,7 +35,7 @@ final class Binaries {
     return mark + (values.size() - 1);
   }
 
-  /** The bytes of a placeholder, or else the text. */
+  /** Returns the bytes for which a placeholder stands, or any other string unchanged. */
   Object valueOf(String text) {
     var isPlaceholder = mark != null && text.startsWith(mark);
     return isPlaceholder ? values.get(Integer.parseInt(text.substring(mark.length()))) : text;
@@ -59,9 +63,9 @@ final class Binaries {
     return values.isEmpty() ? parser : new Parser(parser);
   }
 
-  /** Shows a placeholder as the parser of a binary format shows bytes. */
+  /** Presents a placeholder as an embedded {@code byte[]}, as parsers of binary formats do. */
   private final class Parser extends JsonParserDelegate {
-    /** Null at any other token. */
+    /** The bytes of the current token, or null if that is no placeholder. */
     private byte[] bytes;
 
     Parser(JsonParser parser) {

@@ -6,7 +6,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Opens the envelopes in one set of values. See "Reading" in the format of the codec. */
+/**
+ * The reading half of the payload codec. It replaces each envelope, the JSON object that stands in
+ * for an encrypted ("sealed"), offloaded or binary value, with that value.
+ *
+ * <p>It also records the subject (the owner of the key, such as a customer) and the plain content
+ * of each sealed value. The job needs these to seal the value again, and to redact it from errors
+ * and logs. See "Reading" in docs/reference/codec-format.md.
+ */
 final class CodecReader {
   private final Subjects subjects;
   private final Contents contents;
@@ -16,7 +23,10 @@ final class CodecReader {
     this.contents = new Contents(subjects.codec);
   }
 
-  /** Reads variables, or the result of a step. Variables that are not wanted stay as they are. */
+  /**
+   * Reads variables, or the result of a durable step. Unwanted variables keep their envelopes,
+   * which saves their download and decryption.
+   */
   Object variables(Object tree, Predicate<String> isWanted) {
     if (!(tree instanceof Map<?, ?> members) || members.containsKey(Envelope.MEMBER)) {
       return value(tree);

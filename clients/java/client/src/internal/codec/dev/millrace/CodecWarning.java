@@ -3,7 +3,11 @@ package dev.millrace;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 
-/** What the codec cannot protect, and does not refuse. */
+/**
+ * Warnings of the payload codec about data that it cannot protect, but does not refuse. Each is
+ * logged once per process. "Sealed" means encrypted. A "mark" tells {@code millrace sweep}, which
+ * deletes unreferenced objects, which cluster uses an object store.
+ */
 enum CodecWarning {
   PLAIN_NAME(
       "the broker stores an id, key, tag, code or name in plain, and it seems to have a sealed"

@@ -5,12 +5,20 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Seals and stores one set of values. See "Writing" in the format of the codec. */
+/**
+ * The writing half of the payload codec. It encrypts ("seals") the members that have a secret name,
+ * and offloads ("stores") large values to the object store. An envelope, a small JSON object,
+ * replaces each such value.
+ *
+ * <p>A value is sealed with the key of its subject, such as a customer, whose id is in the subject
+ * variable. {@code nearest} is that variable's value in the same or the closest enclosing object.
+ * See "Writing" in docs/reference/codec-format.md.
+ */
 final class CodecWriter {
-  /** Each item of a longer list could not have an object of its own in reasonable time. */
+  /** A longer list is stored as one object, because an object per item would take too long. */
   private static final int STORED_ITEMS_MAX = 1_000;
 
-  /** Items are large if so many of them exceed the threshold. */
+  /** A list has large items if this many items of average size exceed the threshold. */
   private static final int LARGE_ITEMS = 16;
 
   private static final long NEVER_STORED = Long.MAX_VALUE;
@@ -47,7 +55,10 @@ final class CodecWriter {
     return written;
   }
 
-  /** A result has no name that could say whether it is secret, so it is sealed as a whole. */
+  /**
+   * A step's result has no name that could mark it as secret, so all of it is sealed if the job has
+   * a subject.
+   */
   Object stepResult(Object value) {
     if (value == null) {
       return null;
@@ -60,12 +71,15 @@ final class CodecWriter {
     return write(value, own == null ? ofJob : own, null, thresholdBytes);
   }
 
-  /** Null for a value that needs no sealing. */
+  /** Returns the subject whose key seals this member, or null if it needs no sealing. */
   private String subjectOf(String name, Object value, Object nearest) {
     return value != null && subjects.isSealed(name) ? subjects.of(name, nearest) : null;
   }
 
-  /** Stores large items one by one: a multi-instance activity can run over such a list. */
+  /**
+   * Writes one variable. A list of large items is stored item by item, so that the broker still
+   * sees a list, over which a multi-instance activity can iterate.
+   */
   private Object variable(Object value, String subject, Object nearest) {
     if (subject == null
         && codec.objects != null
@@ -87,7 +101,7 @@ final class CodecWriter {
     return write(value, subject, nearest, thresholdBytes);
   }
 
-  /** Stores a value of more than {@code bytesMax}. */
+  /** Seals the value if there is a subject, and stores it if it exceeds {@code bytesMax}. */
   private Object write(Object value, String subject, Object nearest, long bytesMax) {
     if (value instanceof byte[] bytes) {
       return contents.write(true, bytes, subject, bytes.length > bytesMax).tree();

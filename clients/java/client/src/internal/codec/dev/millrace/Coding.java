@@ -6,15 +6,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Puts a codec between a mapper and the broker, for a client or for one job. */
+/**
+ * Applies the payload codec to JSON on its way between the mapper and the broker, for a client or
+ * for one job. The codec encrypts ("seals") secret values and offloads large ones, and replaces
+ * each with an envelope, a small JSON object. Every key belongs to a subject, such as a customer,
+ * whose id is in the subject variable.
+ */
 final class Coding {
   private final VariableCodec codec;
   private final JsonMapping mapper;
 
-  /** Null outside of a job, where each call has its own. */
+  /** What the job has learned about its subjects. Null in a client, where no call shares that. */
   private final Subjects ofJob;
 
-  /** The subject variable was fetched only for the codec. */
+  /**
+   * Whether the subject variable was fetched only for the codec, and is hidden from the handler.
+   */
   private final boolean hidesSubject;
 
   final JobTexts texts;
@@ -36,7 +43,7 @@ final class Coding {
     return new Coding(new VariableCodec(codec, owner), mapper);
   }
 
-  /** It asks no store. */
+  /** Returns the instance for one job. It calls neither the key store nor the object store. */
   Coding forJob(String variables, List<String> declared) {
     var subjects = new Subjects(codec, (Map<?, ?>) treeOf(variables));
     var isAdded = !declared.isEmpty() && codec.subjectName != null;
@@ -51,7 +58,10 @@ final class Coding {
     return Stream.concat(declared.stream(), added).distinct().toList();
   }
 
-  /** Adds the subject that a call inherits to its encoded variables. */
+  /**
+   * Adds this job's subject to the encoded input of a job or process that it calls, unless the
+   * input names its own. The callee can then seal its values for the same subject.
+   */
   String inheriting(String variables) {
     var subject = subjects().ofCalls();
     var members = new LinkedHashMap<Object, Object>((Map<?, ?>) treeOf(variables));
@@ -72,8 +82,9 @@ final class Coding {
   }
 
   /**
-   * Seals the JSON of an outbox row. Large values stay, because a sweep does not see rows. So does
-   * a row that was encoded before.
+   * Seals the JSON of an outbox row. Large values are not offloaded: {@code millrace sweep} cannot
+   * see references in rows, and would delete their objects. A row without a plain secret, such as
+   * one that is encoded already, is returned unchanged.
    */
   String sealRow(String variables) {
     if (codec.keys == null) {
@@ -102,7 +113,10 @@ final class Coding {
     };
   }
 
-  /** Throws or warns if a key has a sealed value of the job, or of these variables. */
+  /**
+   * Throws or warns if one of {@code keys} (ids, tags and other identifiers that the broker gets in
+   * plain text) contains a sealed value of the job or of these variables.
+   */
   void checkKeys(Map<?, ?> variables, String... keys) {
     if (codec.keys != null && !Stream.of(keys).allMatch(String::isEmpty)) {
       var subjects = subjects();
@@ -116,9 +130,9 @@ final class Coding {
   }
 
   /**
-   * The plain text of what this type reads.
+   * Returns the JSON with the envelopes opened in those variables that {@code type} reads.
    *
-   * @param binaries null for Base64
+   * @param binaries collects the binary values; if null, they become Base64
    */
   String decode(String text, Type type, boolean isOfJob, Binaries binaries) {
     var tree = treeOf(text);
@@ -129,12 +143,12 @@ final class Coding {
     return Tree.text(new CodecReader(subjects()).variables(tree, isWanted), binaries);
   }
 
-  /** Takes the sealed values that the job has opened out of a text. */
+  /** Redacts from a message the sealed values that the job has decrypted. */
   String redact(String text) {
     return subjects().secrets.redact(text);
   }
 
-  /** The worker lacks a codec, which says nothing against the run. */
+  /** The worker has met an envelope but has no codec. The worker is at fault, not the run. */
   static final class Unopened extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
@@ -143,7 +157,10 @@ final class Coding {
     }
   }
 
-  /** For a worker without a codec: fails if this type would get an envelope of the text. */
+  /**
+   * For a worker without a codec: throws if {@code type} would read an envelope in this JSON, so
+   * that no handler mistakes the envelope for the value.
+   */
   static void refuseEnvelopes(JsonMapping mapper, String text, Type type) {
     if (!text.contains(Envelope.MEMBER)) {
       return;

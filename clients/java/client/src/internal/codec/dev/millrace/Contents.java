@@ -20,8 +20,13 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Turns payloads into envelopes and back, with the stores. An instance serves one set of variables
- * and keeps keys no longer, so that a deletion takes effect at once.
+ * The cryptography and store access of the payload codec. It turns the bytes of a value (the
+ * payload) into an envelope, the JSON object that replaces the value, and back. A payload can be
+ * "sealed" with AES-256-GCM under the key of a subject, such as a customer. It can also be "stored"
+ * in the object store, and the envelope then holds only a reference.
+ *
+ * <p>An instance caches keys. It serves only one set of variables, so that the deletion of a key
+ * takes effect at once.
  */
 final class Contents {
   static final int KEY_BYTES = 32;
@@ -64,7 +69,7 @@ final class Contents {
     return new Envelope(isBytes, seal, null, new Reference(id, content.length, digestOf(content)));
   }
 
-  /** A digest of a name that only the subject's key can make, in 32 hexadecimal digits. */
+  /** Returns an HMAC of a name under the subject's key, as 32 hexadecimal digits. */
   String nameDigest(String name, String subject) {
     try {
       var mac = Mac.getInstance("HmacSHA256");
@@ -198,7 +203,7 @@ final class Contents {
     }
   }
 
-  /** The content begins with the nonce. */
+  /** Makes the cipher, with the nonce from the first bytes of {@code content}. */
   private static Cipher cipher(int mode, boolean isBytes, Seal seal, byte[] secret, byte[] content)
       throws GeneralSecurityException {
     var cipher = Cipher.getInstance("AES/GCM/NoPadding");

@@ -8,8 +8,10 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * What takes the place of a sealed, stored or binary value. See "Envelopes" in the format of the
- * codec.
+ * The JSON object with which the payload codec replaces a value that is encrypted ("sealed"),
+ * offloaded to the object store ("stored") or binary. Its only member is {@link #MEMBER}. A user's
+ * member of that name gets a {@code ~} appended, so that it cannot pass for an envelope. A subject
+ * is the owner of a key, such as a customer. See "Envelopes" in docs/reference/codec-format.md.
  *
  * @param seal null unless it is sealed
  * @param data null if it is stored
@@ -51,7 +53,7 @@ record Envelope(boolean isBytes, Seal seal, byte[] data, Reference reference) {
     return isBytes ? "bytes" : "json";
   }
 
-  /** Checks an object that has {@link #MEMBER}. */
+  /** Parses and validates a JSON object that has {@link #MEMBER}. */
   static Envelope of(Map<?, ?> members) {
     if (members.size() > 1 || !(members.get(MEMBER) instanceof Map<?, ?> fields)) {
       throw CodecException.malformed("it is not one object with the name " + MEMBER);
@@ -123,7 +125,7 @@ record Envelope(boolean isBytes, Seal seal, byte[] data, Reference reference) {
     return Map.of(MEMBER, fields);
   }
 
-  /** An id comes from a variable, and must not lead out of its store. */
+  /** An object id comes from a variable and becomes part of a path, so this blocks traversal. */
   static String checkedObjectId(String id) {
     if (!OBJECT_ID.matcher(id).matches()) {
       throw CodecException.malformed("its object has no valid id");

@@ -16,8 +16,14 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * A key store in a folder. Programs in other languages share it: see "Key stores" in the format of
- * the codec.
+ * Stores the encryption keys of the payload codec in a folder, in a layout that all SDKs share.
+ * Each subject (the owner of keys, such as a customer) has a subfolder with the files {@code
+ * 1.key}, {@code 2.key} and so on, of which the highest is current. Deleting a subject leaves the
+ * tombstone file {@code deleted}, which blocks new keys.
+ *
+ * <p>A {@code .use} file records one "use" of the keys: the subject variable, tenant and cluster of
+ * a writer. {@code millrace erase --keys} reads these files to refuse the store of another cluster.
+ * See "Key stores" and "Marks" in docs/reference/codec-format.md.
  *
  * @param rotateAfter null for never
  */
@@ -27,7 +33,7 @@ record FolderKeys(Path root, Duration rotateAfter) implements SubjectKeyStore {
   private static final Pattern KEY_FILE = Pattern.compile("[1-9][0-9]{0,14}\\.key");
   private static final String USE = ".use";
 
-  /** Further uses of a key are noted as unknown. */
+  /** Beyond this many uses, only the empty use is written. It says that the list is incomplete. */
   private static final int USES_MAX = 64;
 
   @Override
@@ -45,7 +51,7 @@ record FolderKeys(Path root, Duration rotateAfter) implements SubjectKeyStore {
         isKey(id + SUFFIX)
             ? StoreFiles.read(folder.resolve(id + SUFFIX))
             : Optional.<byte[]>empty();
-    // After the read, so that a key which is being deleted does not count as missing.
+    // Checked after the read, so that a concurrent deletion is not reported as a missing key.
     expectUndeleted(subject);
     return secret;
   }
@@ -70,11 +76,14 @@ record FolderKeys(Path root, Duration rotateAfter) implements SubjectKeyStore {
     return (int) names.stream().filter(FolderKeys::isKey).count();
   }
 
-  /** Keeps each distinct use, which is JSON. */
+  /**
+   * Records a use, given as JSON, unless it is recorded already. If keys exist before the first
+   * record, their earlier uses are unknown, so the empty use is written too.
+   */
   void noteUse(String subject, String use) throws IOException {
     expectUndeleted(subject);
     var folder = made(subject);
-    // A program that may only read keys can still seal.
+    // A program with read-only access must still be able to encrypt, so it records nothing.
     if (!Files.isWritable(folder)) {
       return;
     }
@@ -118,7 +127,7 @@ record FolderKeys(Path root, Duration rotateAfter) implements SubjectKeyStore {
     }
   }
 
-  /** 0 if there is no key. */
+  /** Returns the number of the subject's newest key, or 0 if it has none. */
   private long newest(String subject) throws IOException {
     expectUndeleted(subject);
     return namesIn(folderOf(subject)).stream()
@@ -150,7 +159,7 @@ record FolderKeys(Path root, Duration rotateAfter) implements SubjectKeyStore {
       // Unlike a rename, a link does not replace the key of a process that was first.
       Files.createLink(file, draft);
     } catch (FileAlreadyExistsException | NoSuchFileException e) {
-      // A deletion removes drafts, too.
+      // Expected if another process was first, or a concurrent deletion has removed the draft.
       if (!Files.exists(file) && !isDeleted(subject)) {
         throw e;
       }

@@ -5,11 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** An object store in a folder. */
+/** Stores the large values that the payload codec offloads, as one file each in a folder. */
 record FolderObjects(Path folder) implements ObjectStore {
   @Override
   public void put(String id, byte[] content) throws IOException {
-    // Nobody knows the id before this returns, so nobody sees a part of the file.
+    // No atomic rename is needed: no reader learns the id before the file is complete.
     StoreFiles.write(fileOf(id), content);
     StoreFiles.syncFolder(folder);
   }

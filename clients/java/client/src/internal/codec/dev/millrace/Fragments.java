@@ -5,25 +5,29 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Recognizes a value that a library has escaped, cut, spaced or put into another case. */
+/**
+ * Finds secret values in error messages and logs, even after a library has escaped, truncated or
+ * spaced them, or changed their case. It compares only ASCII letters and digits ("letters" below),
+ * in lower case, and redacts every match with a fragment: 8 consecutive letters of a secret.
+ */
 final class Fragments {
-  /** Escapes are skipped, as are the characters that they stand for. */
+  /** Matches an escape such as %20 as a unit, so that its digits do not count as letters. */
   private static final Pattern ESCAPE_OR_LETTER =
       Pattern.compile("(?i)%[\\da-f]{2}|\\\\x[\\da-f]{2}|\\\\u[\\da-f]{4}|[\\da-z]");
 
-  /** Letters and digits of a fragment. Only a whole value may have fewer. */
+  /** The length of a fragment. A shorter value of at least LETTERS_MIN is a single fragment. */
   private static final int LETTERS_MAX = 8;
 
   private static final int LETTERS_MIN = 5;
 
-  /** Longer values are prose, whose fragments any text has. */
+  /** Longer values are taken for prose, whose fragments would match harmless messages. */
   private static final int VALUE_LETTERS_MAX = 256;
 
   private static final int FRAGMENTS_MAX = 500_000;
 
   private final Set<String> known = new HashSet<>();
 
-  /** Returns whether the value is recognized from now on. */
+  /** Adds the fragments of a secret. False if it is too short or too long, or the set is full. */
   boolean add(String value) {
     var letters = lettersAt(value, placesIn(value, VALUE_LETTERS_MAX + 1));
     var count = letters.length();

@@ -8,20 +8,32 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Seals the messages of one job and the names of its steps, where that is needed. */
+/**
+ * Keeps one job's secrets out of its messages and out of the names in its journal, the broker's
+ * record of its durable steps, sleeps, waits and calls. To "seal" is to encrypt with the key of the
+ * job's subject, such as a customer. An envelope is the JSON object that holds a sealed value.
+ *
+ * <p>A step whose name contains a secret is written under an alias, and its value carries the real
+ * name, sealed. With the option {@code sealTexts}, messages are sealed too, and every name in a new
+ * journal gets an alias. A sleep, wait or call has no value that could carry its name, so an extra
+ * "holder" step precedes it. See "Names of steps" in docs/reference/codec-format.md.
+ */
 final class JobTexts {
   static final String ENVELOPE_HEAD = "{\"" + Envelope.MEMBER + "\":";
 
-  /** An earlier codec refuses this version. */
+  /**
+   * Begins the value of a step with an alias. A codec that predates aliases refuses version 2.
+   * Otherwise it would not find the step under its name, and would run it again.
+   */
   private static final String ALIAS_HEAD = "[" + ENVELOPE_HEAD + "{\"v\":2}},";
 
-  /** Leaves room for the random part of an alias. */
+  /** The longest redacted name that an alias shows. It leaves room for the random suffix. */
   private static final int SHOWN_LENGTH_MAX = 200;
 
   /** Begins the aliases of a journal in which all names are sealed. */
   private static final String DIGEST_HEAD = Secrets.MARK + ":";
 
-  /** Of a step that only holds a name. No handler reaches it: a journal has fewer entries. */
+  /** The occurrence (repeat count) of a holder step. It is too high to collide with a real step. */
   private static final int HOLDER_OCCURRENCE = 1_000_000;
 
   private final Subjects subjects;
@@ -33,8 +45,8 @@ final class JobTexts {
   private volatile SealedTexts sealed;
 
   /**
-   * The journal decides, not the option: a worker does not see open entries, and would open one
-   * again under another name.
+   * Whether every name gets an alias. An existing journal decides this, not the option: a worker
+   * cannot see pending sleeps, waits and calls, and would start them again under a changed name.
    */
   private volatile boolean sealsAll;
 
@@ -65,7 +77,7 @@ final class JobTexts {
     }
   }
 
-  /** The job has come with a journal, whose entries were revealed. */
+  /** Records that the job has arrived with a journal, whose way of naming must continue. */
   void continueJournal() {
     hasJournal.set(true);
   }
@@ -79,7 +91,7 @@ final class JobTexts {
         || subjects.secrets.areIn(name);
   }
 
-  /** The entry as the broker gets it, behind the step that holds its name if it needs one. */
+  /** Returns the entry as the broker gets it, preceded by a holder step if it needs one. */
   List<NewEntry> hide(NewEntry plain) {
     if (!hasJournal.getAndSet(true) && sealed != null) {
       sealsAll = true;
@@ -159,7 +171,10 @@ final class JobTexts {
     return (shown.length() > SHOWN_LENGTH_MAX ? Secrets.MARK : shown) + "#" + UUID.randomUUID();
   }
 
-  /** The entry as its handler knows it. Entries come in the order of the journal. */
+  /**
+   * Restores the real name and value of an entry. Call it in journal order, because a sleep, wait
+   * or call gets its name from an earlier step.
+   */
   JournalEntry reveal(JournalEntry written) {
     var entry = written.toBuilder();
     if (written.getValue().startsWith(ALIAS_HEAD)) {

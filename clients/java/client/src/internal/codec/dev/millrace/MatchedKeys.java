@@ -7,7 +7,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** Keeps sealed values out of what the broker must match; see "Keys" in the codec's format. */
+/**
+ * Keeps encrypted ("sealed") values from leaking through identifiers. The broker must match ids,
+ * correlation keys, tags, error codes and message names ("keys" below), so the payload codec cannot
+ * encrypt them. This class checks instead that they contain no sealed value, comparing only letters
+ * and digits in lower case. See "Keys" in docs/reference/codec-format.md.
+ */
 final class MatchedKeys {
   /** Values beyond these bounds are not looked for. */
   private static final int VALUE_LENGTH_MIN = 4;
@@ -19,7 +24,7 @@ final class MatchedKeys {
 
   private static final Pattern SKIPPED = Pattern.compile("[^\\p{L}\\p{N}]");
 
-  /** The names of values, by the form in which keys are compared with them. */
+  /** Maps the normalized form of each sealed value to the name of its variable, for errors. */
   private final Map<String, String> names = new ConcurrentHashMap<>();
 
   private final Predicate<String> isSuspect;
@@ -28,7 +33,7 @@ final class MatchedKeys {
     this.isSuspect = isSuspect;
   }
 
-  /** Notes the values of a tree that will be sealed. */
+  /** Registers as secrets those values of a JSON tree that the codec is going to seal. */
   static void noteSealed(Object tree, String name, Subjects subjects) {
     if (subjects.isSealed(name)) {
       subjects.secrets.add(tree, name);
@@ -46,7 +51,10 @@ final class MatchedKeys {
     }
   }
 
-  /** Throws for a certain match if it refuses, and warns of any other. */
+  /**
+   * Throws if a key contains a sealed value and {@code refuses} is set. Otherwise such a key, or
+   * one that only seems to contain a secret, causes a warning.
+   */
   void check(boolean refuses, String... keys) {
     for (var key : keys) {
       var name = nameIn(folded(key));

@@ -6,8 +6,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Takes the result of finished work through the codec. If a store fails, only that is repeated: an
- * ordinary failure of the job would repeat the work.
+ * Encodes the result of finished work with the payload codec, which may call a key store and an
+ * object store. If a store fails, only the encoding is retried, because an ordinary failure of the
+ * job would repeat the work.
  *
  * @param subject what has succeeded, such as "handler"
  * @param limit for all tries together; null for none

@@ -7,9 +7,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
 
-/** Seals whole texts for one subject; see "Sealed texts" in the format of the codec. */
+/**
+ * Encrypts ("seals") error messages, log lines and step names with the key of one subject, such as
+ * a customer. Each becomes an envelope: the JSON object that holds the ciphertext. See "Sealed
+ * texts" in docs/reference/codec-format.md.
+ */
 final class SealedTexts {
-  /** The broker does not cut the envelope of a message with so many bytes. */
+  /** The longest message whose envelope the broker stores in full. A cut one could not be read. */
   static final int MESSAGE_BYTES_MAX = 6_000;
 
   /** The same for a log line. */
@@ -18,7 +22,7 @@ final class SealedTexts {
   private final Contents contents;
   private final String subject;
 
-  /** Fetches the key now, because a log line cannot wait for it. */
+  /** Caches the key by sealing an empty value, because logging must not wait for the key store. */
   SealedTexts(VariableCodec codec, String subject) {
     this.contents = new Contents(codec);
     this.subject = subject;

@@ -12,17 +12,21 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Keeps the values that a job has opened out of its texts; see "Texts" in the codec's format. */
+/**
+ * Collects the values that the payload codec has decrypted for one job ("sealed" values), and
+ * redacts them from the job's errors, logs and step names. It also finds them truncated, escaped or
+ * in Base64. See "Texts" in docs/reference/codec-format.md.
+ */
 final class Secrets {
   static final String MARK = "<sealed>";
 
   /** Shorter values would match by chance. */
   private static final int LENGTH_MIN = 4;
 
-  /** The result of a step has no name that says it is secret, and often has common words. */
+  /** The minimum for a step's result is higher: all of it is sealed, including common words. */
   private static final int RESULT_LENGTH_MIN = 8;
 
-  /** So many characters at its beginning give a value away that was cut. */
+  /** A prefix of this length is redacted too, because a message may quote a truncated value. */
   private static final int HEAD_LENGTH = 16;
 
   /** A value within these bounds is recognized in Base64. */
@@ -40,12 +44,12 @@ final class Secrets {
 
   private final Fragments fragments = new Fragments();
 
-  /** The values that keep a name out of the journal, although they have no fragments. */
+  /** Secrets that {@link #areIn} must look for in full, because {@code fragments} lacks them. */
   private final Set<String> whole = new HashSet<>();
 
   final MatchedKeys keys = new MatchedKeys(this::areIn);
 
-  /** A value without a name is the result of a step. */
+  /** Collects the strings and numbers of a JSON value. An empty name means a step's result. */
   synchronized void add(Object tree, String name) {
     if (tree instanceof List<?> items) {
       items.forEach(item -> add(item, name));
@@ -78,7 +82,8 @@ final class Secrets {
     if (length < BASE64_BYTES_MIN || length > BASE64_BYTES_MAX) {
       return;
     }
-    // For each place in a group of bytes, these are the characters that only the value decides.
+    // Base64 encodes groups of 3 bytes, so a value within other data has one of three forms. Each
+    // form omits the characters at its ends that also depend on the neighbouring bytes.
     for (var shift = 0; shift < 3; shift++) {
       var bytes = (" ".repeat(shift) + text).getBytes(StandardCharsets.UTF_8);
       for (var alphabet : List.of(Base64.getEncoder(), Base64.getUrlEncoder())) {
@@ -94,7 +99,7 @@ final class Secrets {
     return longestFirst.isEmpty();
   }
 
-  /** Whether a name or a key seems to have a sealed value. */
+  /** Whether a step name or another identifier seems to contain a sealed value. */
   synchronized boolean areIn(String name) {
     return !fragments.redact(name).equals(name) || whole.stream().anyMatch(name::contains);
   }

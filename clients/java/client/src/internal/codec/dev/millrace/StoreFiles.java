@@ -10,7 +10,10 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 
-/** Durable files for the stores of the codec. They also work in a thread that was interrupted. */
+/**
+ * File operations with fsync for the payload codec's key and object stores in folders. Writes also
+ * work in a thread whose interrupt flag is set, which would close an NIO channel.
+ */
 final class StoreFiles {
   private StoreFiles() {}
 

@@ -10,7 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the stores for whom they are written; see "Marks" in the format of the codec.
+ * The cluster and tenant for which the payload codec writes to its key and object stores. Both
+ * stores record this. The commands that delete data, {@code millrace sweep} and {@code millrace
+ * erase --keys}, can then refuse the store of another cluster. The record in an object store is
+ * called a mark, and that in a key store a use. See "Marks" in docs/reference/codec-format.md.
  *
  * @param cluster null without a client
  * @param tenantId empty if it is not known
@@ -26,7 +29,7 @@ record StoreOwner(Cluster cluster, String tenantId) {
     }
   }
 
-  /** The JSON of a use of a key. */
+  /** Returns the JSON that records who uses a key. Unknown fields are left out. */
   String keyUse(String subjectName) {
     var use = new LinkedHashMap<String, String>();
     use.put("subjectName", subjectName);
@@ -36,11 +39,14 @@ record StoreOwner(Cluster cluster, String tenantId) {
     return Tree.text(use);
   }
 
-  /** The cluster of one client. */
+  /** Caches the identity of one client's cluster, and whether the object store has its mark. */
   static final class Cluster {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /** A restore changes the identity, and an adoption removes the mark. */
+    /**
+     * After this time, a write fetches the identity and marks the store again: a restore changes
+     * the identity, and {@code millrace sweep --adopt} removes marks.
+     */
     private static final Duration KEPT = Duration.ofSeconds(30);
 
     private final Connection connection;
@@ -53,7 +59,9 @@ record StoreOwner(Cluster cluster, String tenantId) {
       this.connection = connection;
     }
 
-    /** Empty with Zeebe, and without an answer. */
+    /**
+     * Returns the last known identity. It is empty if the broker has never told one, like Zeebe.
+     */
     private String identity() {
       lock.lock();
       try {
@@ -75,7 +83,7 @@ record StoreOwner(Cluster cluster, String tenantId) {
 
     private void mark(ObjectStore store) {
       var identity = identity();
-      // It becomes a part of a path.
+      // The identity becomes part of a path, so only safe characters are accepted.
       if (isMarked || !identity.matches("[\\w-]{1,64}")) {
         return;
       }
@@ -83,7 +91,7 @@ record StoreOwner(Cluster cluster, String tenantId) {
         store.markCluster(identity);
         isMarked = true;
       } catch (IOException | RuntimeException e) {
-        // A store whose policy allows only objects still works, and the next write tries again.
+        // A store whose access policy forbids marks must still work. The next write tries again.
         CodecWarning.NO_MARK.logOnce(e);
       }
     }

@@ -9,11 +9,15 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Which names are sealed, and for whom; see "The subject" in the format of the codec. It remembers
- * what one job came with.
+ * Decides which members the payload codec encrypts ("seals"), and with whose key. A subject is the
+ * owner of a key, such as a customer, and the subject variable holds its id.
+ *
+ * <p>In a job, it remembers the names and subjects of the sealed values that have arrived, so that
+ * a value which a mapping has renamed is not sent back in plain text. See "The subject" in
+ * docs/reference/codec-format.md.
  */
 final class Subjects {
-  /** The variable in which a call passes its subject on. No handler sees it. */
+  /** The variable in which a job passes its subject to what it calls. No handler sees it. */
   static final String INHERITED = "millrace:subject";
 
   final VariableCodec codec;
@@ -39,8 +43,9 @@ final class Subjects {
   }
 
   /**
-   * A pass of a multi-instance activity also sees all other subjects. Its own is the only one that
-   * its variables name at their top.
+   * Finds the subject of one iteration of a multi-instance activity, which also sees the list with
+   * all other subjects. Lists are therefore ignored. Returns null unless the variables that are
+   * objects name exactly one subject.
    */
   private static Object ofPass(Map<?, ?> variables, String name) {
     if (!variables.containsKey("loopCounter")) {
@@ -58,7 +63,7 @@ final class Subjects {
     return named.size() == 1 ? named.iterator().next() : null;
   }
 
-  /** A sealed value counts even if the handler never opens it. */
+  /** Records the subjects of all sealed values, including those that the handler never reads. */
   private void notice(String name, Object value) {
     if (value instanceof List<?> items) {
       items.forEach(item -> notice(name, item));
@@ -71,7 +76,7 @@ final class Subjects {
     }
   }
 
-  /** A value without a name is the result of a step. */
+  /** Records that a sealed value has arrived. An empty name means the result of a step. */
   synchronized void arrived(String name, String subject) {
     arrived.computeIfAbsent(name, unused -> new LinkedHashSet<>()).add(subject);
     all.add(subject);
@@ -83,7 +88,10 @@ final class Subjects {
     return (isNamed || hasArrived) && !name.equals(codec.subjectName);
   }
 
-  /** The subject of a sealed name; {@code nearest} is the subject variable beside or around it. */
+  /**
+   * Returns the subject for a member that must be sealed. {@code nearest} is the value of the
+   * subject variable in the same or the closest enclosing object, or null.
+   */
   synchronized String of(String name, Object nearest) {
     if (nearest != null) {
       return textOf(nearest);
@@ -104,14 +112,19 @@ final class Subjects {
     return ofSteps();
   }
 
-  /** The subject of the results of steps, or null. Of several, any is better than none. */
+  /**
+   * Returns the subject that seals the results of steps, or null. A job with several subjects uses
+   * the first, which is safer than not sealing.
+   */
   synchronized String ofSteps() {
     return ofJob == null
         ? all.stream().findFirst().orElse(null)
         : textOf(new CodecReader(this).value(ofJob));
   }
 
-  /** The subject that a call passes on. Null if the job has none, several or an invalid one. */
+  /**
+   * The subject that a called job inherits. Null if this job has none, several or an invalid one.
+   */
   synchronized String ofCalls() {
     var isClear = ofJob == null ? all.size() == 1 : Envelope.isSubject(plainText(ofJob));
     return isClear ? ofSteps() : null;

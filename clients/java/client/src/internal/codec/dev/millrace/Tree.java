@@ -13,9 +13,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** JSON as the codec handles it: maps, lists, texts, {@code byte[]}, literals and null. */
+/**
+ * Parses and writes JSON for the payload codec, which encrypts and offloads variables. A tree
+ * consists of maps, lists, strings, {@code byte[]}, literals and null. {@link Binaries} carries
+ * each {@code byte[]} beside the document, which has a placeholder string for it.
+ */
 final class Tree {
-  /** A stored text may be longer than Jackson allows by default. */
+  /** An offloaded string may be longer than Jackson allows by default. */
   static final JsonFactory FACTORY =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -27,7 +31,7 @@ final class Tree {
 
   private Tree() {}
 
-  /** The error does not quote the text, which may be secret. */
+  /** Parses a document. The error does not quote it, because it may be secret. */
   static Object of(String text, Binaries binaries) {
     try (var parser = FACTORY.createParser(text)) {
       parser.nextToken();

@@ -21,9 +21,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Ends the calls of a gateway that has fallen silent while another one answers. Its connections
- * stay open, and keepalive would take a minute, because Zeebe's gateways punish more frequent
- * pings.
+ * Detects that one of a client's gateways has stopped answering while another still answers, and
+ * cancels its calls with UNAVAILABLE so that they can go elsewhere. The connections of such a
+ * gateway stay open. HTTP/2 keepalive would need a minute to notice, because Zeebe's gateways
+ * punish more frequent pings.
  */
 final class GatewayWatch implements ClientInterceptor, AutoCloseable {
   /** The silence after which a gateway is probed, and the deadline of a probe. */
@@ -45,7 +46,7 @@ final class GatewayWatch implements ClientInterceptor, AutoCloseable {
   /** The watches of all gateways of the client, with this one. */
   private final List<GatewayWatch> all;
 
-  /** Unlike its call, a context may be canceled by any thread, and with any status. */
+  /** The context of each open call. Unlike the call, any thread may cancel it, with any status. */
   private final Set<Context.CancellableContext> calls = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean isWatching = new AtomicBoolean();
@@ -61,7 +62,9 @@ final class GatewayWatch implements ClientInterceptor, AutoCloseable {
     this.all = all;
   }
 
-  /** Whether calls should avoid it. If so, it is probed again. */
+  /**
+   * Whether new calls should avoid this gateway. If so, it is probed again to notice a recovery.
+   */
   boolean isAvoided() {
     if (isSilent) {
       watch();
@@ -132,7 +135,7 @@ final class GatewayWatch implements ClientInterceptor, AutoCloseable {
     if (quietSince != since || calls.isEmpty() && !isSilent || probe().join()) {
       return;
     }
-    // One missed probe says little: this process may have stood still itself.
+    // One missed probe says little: this process itself may have been paused.
     var others = all.stream().filter(one -> !equals(one)).map(GatewayWatch::probe).toList();
     if (probe().join() || quietSince != since) {
       return;
@@ -147,7 +150,10 @@ final class GatewayWatch implements ClientInterceptor, AutoCloseable {
     }
   }
 
-  /** A refusal is an answer, so it needs no health service and no credentials. */
+  /**
+   * Returns whether the gateway answers a health check. An error response counts too, so the probe
+   * needs neither a health service nor credentials.
+   */
   private CompletableFuture<Boolean> probe() {
     probes.resetConnectBackoff();
     var options =

@@ -7,7 +7,11 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The typed reason of a failed call, with its data. No other class reads the text of a refusal. */
+/**
+ * The machine-readable reason of a failed call, and how long to wait before a retry. Millrace sends
+ * both in the status details. For Zeebe and gRPC itself they are derived from the error message,
+ * which no other class parses.
+ */
 record Refusal(String reason, Duration retryAfter) {
   private static final Refusal NONE = new Refusal("", Duration.ZERO);
   private static final String MESSAGE_TOO_LARGE = "MESSAGE_TOO_LARGE";
@@ -23,7 +27,7 @@ record Refusal(String reason, Duration retryAfter) {
     return ofDetails(cause).orElseGet(() -> ofText(code, text));
   }
 
-  /** Its code is that of back pressure, but the message is as large the next time. */
+  /** A message that is too large has the status code of back pressure, but no retry can succeed. */
   boolean isTooLarge() {
     return MESSAGE_TOO_LARGE.equals(reason);
   }

@@ -13,7 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Opens a stream again when it breaks: docs/reference/following-runs.md, "Reconnecting".
+ * Reads a server stream, and reconnects when it breaks. After each response, the function {@code
+ * behind} makes the request that would resume after that response. See "Reconnecting" in
+ * docs/reference/following-runs.md.
  *
  * @param <Q> its request
  * @param <A> its response
@@ -22,7 +24,7 @@ final class ResumedStream<Q, A> implements Spliterator<A> {
   private static final long FIRST_PAUSE_MS = 50;
   private static final long PAUSE_MS_MAX = 2_000;
 
-  /** How long it tries before its first response, and after a break. */
+  /** How long to retry before the first response. After a response, OUTAGE_MAX applies. */
   private static final Duration FIRST_MAX = Duration.ofSeconds(20);
 
   private static final Duration OUTAGE_MAX = Duration.ofMinutes(10);
@@ -85,7 +87,7 @@ final class ResumedStream<Q, A> implements Spliterator<A> {
     return null;
   }
 
-  /** A token can expire while the stream is open. */
+  /** Whether a failure may be transient. That includes a token that has expired mid-stream. */
   private boolean mayPass(MillraceException failure) {
     var isExpired = hasAnswered && failure.code() == ErrorCode.UNAUTHENTICATED;
     return (isExpired || PASSING.contains(failure.code()))
@@ -115,7 +117,7 @@ final class ResumedStream<Q, A> implements Spliterator<A> {
     }
   }
 
-  /** A part would have to wait for many responses. */
+  /** Never splits, because a split would block until many responses have arrived. */
   @Override
   public Spliterator<A> trySplit() {
     return null;

@@ -8,7 +8,7 @@ import java.io.File;
 import java.io.IOException;
 import javax.net.ssl.SSLException;
 
-/** The paths of the PEM files that the environment names. Each may be null. */
+/** The paths of the PEM files for TLS, from environment variables. Each may be null. */
 record TlsFiles(String authorities, String certificate, String key) {
   SslContext context() {
     try {
@@ -25,7 +25,7 @@ record TlsFiles(String authorities, String certificate, String key) {
     }
   }
 
-  /** The same for any transport. */
+  /** The same settings as {@link #context}, in a form that any gRPC transport accepts. */
   ChannelCredentials credentials() {
     try {
       var credentials = TlsChannelCredentials.newBuilder();

@@ -23,7 +23,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
-/** The HTTP side of {@link OAuth}: how the form and the secret reach the endpoint. */
+/**
+ * Requests OAuth tokens with the client credentials grant, for {@link OAuth}. The client secret
+ * goes either in the form or in a Basic header, whichever the endpoint accepts.
+ */
 final class TokenEndpoint {
   /** Longest time to connect to the endpoint, and to wait for its answer. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
@@ -34,7 +37,9 @@ final class TokenEndpoint {
   /** The id and the secret, under their names in the form. */
   final Map<String, String> credentials = new LinkedHashMap<>();
 
-  /** The way that was chosen or has worked, or null. */
+  /**
+   * How the secret is sent: as configured, or as it has last worked. Null while that is unknown.
+   */
   volatile OAuth.ClientAuth clientAuth;
 
   private final URI address;
@@ -79,8 +84,9 @@ final class TokenEndpoint {
   }
 
   /**
-   * Asks for a token, in both ways if none is known and the first is refused. It blocks, because
-   * {@code sendAsync} completes in the common pool, which handlers can fill.
+   * Requests a token. While it is unknown how to send the secret, it tries the form, and after a
+   * refusal the Basic header. It blocks, because {@code sendAsync} completes in the common pool,
+   * which job handlers can fill.
    */
   HttpResponse<String> ask() throws IOException, InterruptedException {
     if (clientAuth != null) {
@@ -90,7 +96,10 @@ final class TokenEndpoint {
     return isRefused(first) ? telling(first, post(OAuth.ClientAuth.BASIC)) : first;
   }
 
-  /** A 400 names a fault beside the credentials, such as the scope. */
+  /**
+   * Picks the more informative answer. If both were refusals, a first 400 wins, because it names a
+   * fault other than the credentials, such as the scope.
+   */
   private static HttpResponse<String> telling(
       HttpResponse<String> first, HttpResponse<String> second) {
     return first.statusCode() == 400 && isRefused(second) ? first : second;

@@ -5,7 +5,11 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
-/** Gives the failures of another library's token source the codes that {@link OAuth} has. */
+/**
+ * Authenticates with bearer tokens from another library. Its failures get the same error codes as
+ * those of {@link OAuth}: UNAVAILABLE, which may be transient, for an I/O error, and otherwise
+ * UNAUTHENTICATED.
+ */
 record TokenSource(Callable<String> source) implements Authentication {
   /** Causes can form a circle. */
   private static final int CAUSES_MAX = 16;

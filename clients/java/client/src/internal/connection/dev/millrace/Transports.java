@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the transport of gRPC. One works only with the core of its own version, but Maven takes
- * the core from another library, such as Zeebe's client, and leaves our transport as it is. Then
- * that library's transport is used.
+ * Chooses the gRPC transport. A transport works only with grpc-core of the same version. Maven may
+ * take grpc-core from another dependency, such as Zeebe's client, and leave our grpc-netty-shaded
+ * at its version. In that case the other dependency's grpc-netty is used.
  */
 final class Transports {
   private static final String UNSHADED = "io.grpc.netty.NettyChannelBuilder";
@@ -24,7 +24,10 @@ final class Transports {
 
   private Transports() {}
 
-  /** Without a context and files, it is plain text. A context fits only our own transport. */
+  /**
+   * Without a TLS context and files, the channel is unencrypted. An {@code SslContext} is a shaded
+   * class, so it rules out the other transport.
+   */
   static ManagedChannelBuilder<?> to(
       Address address, SslContext context, TlsFiles files, Duration connectTimeout) {
     if (!CORE_VERSION.isEmpty() && !CORE_VERSION.equals(OWN_VERSION)) {
@@ -65,7 +68,7 @@ final class Transports {
     }
   }
 
-  /** Empty if the class is missing or broken, or its archive does not tell. */
+  /** The version of a class's jar. Empty if the class cannot be loaded or the manifest has none. */
   private static String versionOf(String className) {
     try {
       return Objects.toString(Class.forName(className).getPackage().getImplementationVersion(), "");

@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Compares a value with its copy from JSON. Many classes have no {@code equals}, or one that looks
- * only at an id, so it goes by fields.
+ * Compares a result with its copy after a round trip through JSON, to detect data that JSON would
+ * lose. It compares field by field, because many classes have no {@code equals}, or one that looks
+ * only at an id.
  */
 final class Differences {
   /** What lies deeper counts as equal. */
@@ -26,12 +27,12 @@ final class Differences {
 
   private static final String CHANGED = " has another value";
 
-  /** The originals around the present one, to which a back reference may lead. */
+  /** The objects that enclose the one being compared. A reference back to one is a cycle. */
   private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>());
 
   private Differences() {}
 
-  /** The first difference, or null. It quotes no value, since that may be sealed. */
+  /** Describes the first difference, or returns null. It quotes no value, which may be secret. */
   static String between(Object original, Object copy) {
     return at("result", new Differences().of(original, copy));
   }
@@ -53,7 +54,7 @@ final class Differences {
     try {
       return ofContent(original, copy);
     } catch (RuntimeException e) {
-      // As for a lazy collection of an entity, which JSON has left out.
+      // For example, the lazy collection of an entity may throw when it is read.
       return " cannot be compared";
     } finally {
       path.remove(original);

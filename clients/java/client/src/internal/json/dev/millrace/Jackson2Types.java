@@ -16,8 +16,8 @@ import tools.jackson.databind.jsontype.TypeDeserializer;
 import tools.jackson.databind.jsontype.TypeSerializer;
 
 /**
- * Leaves the classes that were written for Jackson 2 to it. Jackson 3 would silently ignore their
- * annotations.
+ * Lets a Jackson 3 mapper delegate to Jackson 2 for the tree nodes of Jackson 2, and for classes
+ * that have only its databind annotations. Jackson 3 would silently ignore those annotations.
  */
 final class Jackson2Types {
   private static final JsonMapping JACKSON_2 = new Jackson2Mapping(Json.defaultMapper());

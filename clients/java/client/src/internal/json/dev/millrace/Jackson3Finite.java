@@ -4,7 +4,10 @@ import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.util.JsonGeneratorDelegate;
 import tools.jackson.databind.DatabindException;
 
-/** Refuses NaN and the infinities for Jackson 3, as {@link WholeValues} does for Jackson 2. */
+/**
+ * A generator for Jackson 3 that refuses NaN and the infinities, which JSON lacks and Jackson would
+ * write as strings. {@link WholeValues} does that for Jackson 2.
+ */
 final class Jackson3Finite extends JsonGeneratorDelegate {
   Jackson3Finite(JsonGenerator generator) {
     super(generator, false);

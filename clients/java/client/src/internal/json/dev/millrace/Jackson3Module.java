@@ -21,7 +21,12 @@ import tools.jackson.databind.ser.bean.BeanSerializerBase;
 import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.type.ArrayType;
 
-/** Gives a mapper of Jackson 3 the rules of {@link VariablesModule} and {@link WholeValues}. */
+/**
+ * Keeps a Jackson 3 mapper from silently losing data. It refuses to read a fraction into an integer
+ * or a missing primitive as 0, and to write an object whose getters do not show its content, such
+ * as a stream or a future. Classes written for Jackson 2 are delegated to that. {@link
+ * VariablesModule} and {@link WholeValues} have these rules for Jackson 2.
+ */
 final class Jackson3Module extends SimpleModule {
   private static final long serialVersionUID = 1;
   private static final Set<Class<?>> INTEGERS =
@@ -65,7 +70,10 @@ final class Jackson3Module extends SimpleModule {
     }
   }
 
-  /** Jackson reads values that it has buffered with a parser of its own. */
+  /**
+   * Refuses fractions for an integer type. A check in the outer parser is not enough, because
+   * Jackson reads the values that it has buffered with a parser of its own.
+   */
   private static final class Exact extends DelegatingDeserializer {
     Exact(ValueDeserializer<?> reader) {
       super(reader);

@@ -6,7 +6,11 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.core.util.JsonParserDelegate;
 
-/** {@link ExactNumbers} for Jackson 3, whose parsers share no type with those of Jackson 2. */
+/**
+ * A parser for Jackson 3 that rounds no number silently. It refuses to cut a fraction for an
+ * integer type, and offers a {@link BigDecimal} where no type is asked for and a double would
+ * round. This repeats {@link ExactNumbers}, because Jackson 3 shares no parser type with Jackson 2.
+ */
 final class Jackson3Numbers extends JsonParserDelegate {
   Jackson3Numbers(JsonParser parser) {
     super(parser);

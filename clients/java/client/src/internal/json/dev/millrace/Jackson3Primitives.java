@@ -18,12 +18,17 @@ import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.util.AccessPattern;
 import tools.jackson.databind.util.NameTransformer;
 
-/** {@link Jackson2Primitives} for Jackson 3, which shares no type with Jackson 2. */
+/**
+ * Makes Jackson 3 refuse a null or missing value for a primitive property, instead of reading it as
+ * 0 or false. A missing one is allowed if the class gives it another default, or omits defaults
+ * when it is written. This repeats {@link Jackson2Primitives}, because the two versions of Jackson
+ * share no deserializer types.
+ */
 final class Jackson3Primitives {
   private Jackson3Primitives() {}
 
   static ValueDeserializer<?> guarded(BeanDescription.Supplier type, ValueDeserializer<?> reader) {
-    // The description of a wrapper type may be that of its primitive.
+    // Asks the deserializer, because a wrapper type may have the description of its primitive.
     if (reader.handledType() != null && reader.handledType().isPrimitive()) {
       return new Primitive(reader, null);
     }
@@ -39,7 +44,7 @@ final class Jackson3Primitives {
     return reader instanceof Bean bean ? bean.getDelegatee() : reader;
   }
 
-  /** The names of the primitives that the innermost object has had so far. */
+  /** The names of the primitive properties read so far in the innermost JSON object. */
   private record Given(Set<String> names) {}
 
   /** Refuses null, and notes that its property is present. */
@@ -82,19 +87,22 @@ final class Jackson3Primitives {
       throw DatabindException.from(context, Primitives.problem(name, handledType(), "null"));
     }
 
-    /** A constructor may replace it with a default, so the object is checked afterwards. */
+    /** Allows an absent value: a constructor may supply a default, so Bean checks afterwards. */
     @Override
     public Object getAbsentValue(DeserializationContext context) {
       return getEmptyValue(context);
     }
   }
 
-  /** How a class shows a property; {@code accessor} is null if it does not. */
+  /**
+   * How a property is read from its object, and whether it is omitted from JSON at its default.
+   * {@code accessor} is null if it has no getter or field.
+   */
   private record Shown(AnnotatedMember accessor, boolean omitsDefault) {}
 
-  /** Checks an object after it was read. */
+  /** Checks an object for missing primitives after it was read. */
   private static final class Bean extends DelegatingDeserializer {
-    /** A builder can make objects of several classes. */
+    /** Cached per class, because one builder can make objects of several classes. */
     private final Map<Class<?>, Map<String, Shown>> shown = new ConcurrentHashMap<>();
 
     Bean(ValueDeserializer<?> reader) {
@@ -141,7 +149,7 @@ final class Jackson3Primitives {
 
     private boolean isMissing(
         SettableBeanProperty property, Given given, Object value, DeserializationContext context) {
-      // A provider of its own comes from @JsonSetter(nulls = ...).
+      // A property with another null provider has @JsonSetter(nulls = ...), and is exempt.
       if (!(property.getNullValueProvider() instanceof Primitive primitive)
           || given.names().contains(primitive.name)
           || property.isIgnorable()

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the client needs to know of the types of an application, with any mapper. */
+/** Reflection on the application's input and result types, for both versions of Jackson. */
 final class Types {
   /** The packages of the annotations that only one version of Jackson reads. */
   static final String JACKSON_2 = "com.fasterxml.jackson.databind.annotation";
@@ -77,13 +77,15 @@ final class Types {
     return TypeFactory.rawClass(type);
   }
 
-  /** Whether it is read from a text, number, boolean or array, and not from an object. */
+  /** Whether the type is read from a JSON string, number, boolean or array, and not an object. */
   static boolean isValue(Type type) {
     return IS_VALUE.get(rawOf(type));
   }
 
   /**
-   * The record {@link JobRun} has room only for a class. That of a reference keeps the whole type.
+   * Packs a generic type into a {@code Class}, which is all that the record {@link JobRun} can
+   * hold. This token is the anonymous subclass of {@code TypeReference}, which retains the type
+   * arguments.
    */
   @SuppressWarnings("unchecked")
   static <T> Class<T> tokenOf(TypeReference<T> reference) {

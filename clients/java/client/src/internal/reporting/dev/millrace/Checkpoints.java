@@ -11,12 +11,17 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
-/** Writes the checkpoints of one job: one at a time, and none after its outcome. */
+/**
+ * Writes the checkpoints of one job: variables that its handler saves, so that a later attempt can
+ * resume from them. They are written one at a time, and never after the job's outcome. With a lease
+ * token, the broker refuses the write of a worker that has lost the job. Without one, as with
+ * Zeebe, a checkpoint is a plain update of local variables.
+ */
 final class Checkpoints {
   /** Longest time to write one checkpoint. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** Calls for one checkpoint, at most: an interrupt or a new token costs one. */
+  /** The most calls for one checkpoint. An interrupt or a new lease token causes another call. */
   private static final int CALLS_MAX = 4;
 
   private final Session session;
@@ -41,7 +46,7 @@ final class Checkpoints {
     lock.lock();
     try {
       var text = json.encode(variables);
-      // A checkpoint keeps the output that the broker has by then.
+      // Output emitted before a checkpoint must be stored first: a resumed attempt skips it.
       if (job.output != null) {
         job.output.flush();
       }
@@ -57,7 +62,10 @@ final class Checkpoints {
     }
   }
 
-  /** An interrupt does not end it: a handler that is told to stop may still save its work. */
+  /**
+   * Sends a checkpoint, and returns false if the caller may no longer write. It retries after an
+   * interrupt, because a handler that is told to stop may still save its work.
+   */
   private boolean send(String variables, BooleanSupplier isLatest) {
     var endsAt = System.nanoTime() + TIMEOUT.toNanos();
     var wasInterrupted = false;

@@ -17,7 +17,7 @@ final class LogLine {
   private LoggingEventBuilder event;
   private final StringJoiner fields = new StringJoiner(", ", " (", ")");
 
-  /** SLF4J does that by itself for a provider that knows no pairs. */
+  /** Whether to append the fields. SLF4J does so itself for a provider without key-value pairs. */
   private final boolean needsFields;
 
   LogLine(Logger logger, Level level, String code) {
@@ -38,7 +38,7 @@ final class LogLine {
     return this;
   }
 
-  /** For a line that a program without a provider must not miss. */
+  /** Logs the line, and prints it to stderr if the program has no SLF4J provider. */
   void logOrPrint(String message) {
     log(message);
     if (LoggerFactory.getILoggerFactory() instanceof NOPLoggerFactory) {
@@ -50,7 +50,7 @@ final class LogLine {
     try {
       event.log(needsFields ? message + fields : message);
     } catch (RuntimeException | StackOverflowError ignored) {
-      // The provider has failed, or the cause cannot be printed. That must cost no job its outcome.
+      // The provider has failed, or the cause cannot be printed. The job must still be reported.
     }
   }
 }

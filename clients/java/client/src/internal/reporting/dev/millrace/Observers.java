@@ -5,16 +5,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Calls the recorders and failure listeners of a worker. Their errors cost no job. */
+/**
+ * Calls the application's metric recorders and failure listeners for a worker. What they throw is
+ * logged, and does not affect the job.
+ */
 final class Observers {
-  /** What the listeners hear once the broker has it. */
+  /** A failed attempt, which the listeners get once the broker has recorded it. */
   record Failure(Throwable error, boolean isFinal) {}
 
   private final Session session;
   private final List<JobRecorder> recorders;
   private final List<FailureListener> listeners;
 
-  /** Failures whose listeners have not returned. The session locks it. */
+  /** Counts the failures whose listeners have not returned. Guarded by the session's lock. */
   private int untold;
 
   Observers(Session session) {
@@ -27,7 +30,7 @@ final class Observers {
     tellRecorders(recorder -> recorder.started(task.type()));
   }
 
-  /** The verdict is null if the handler has decided nothing. */
+  /** {@code verdict} is the handler's outcome, or null if it was stopped or the job is parked. */
   void ended(Task task, Outcomes.Verdict verdict, long beganAt) {
     tellRecorders(
         recorder ->
@@ -55,7 +58,10 @@ final class Observers {
     };
   }
 
-  /** The listeners keep a credit, so slow ones cannot pile up. The session is locked. */
+  /**
+   * Calls the listeners in another thread. Meanwhile they occupy a credit (the worker's capacity
+   * for one job), so that slow listeners cannot pile up. Call it with the session's lock held.
+   */
   void failed(Held job) {
     if (listeners.isEmpty()) {
       return;

@@ -15,12 +15,19 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Sends what the handler of one job emits: docs/reference/worker-protocol.md, "Output". */
+/**
+ * Sends the output that one job's handler streams with {@code emit} to the broker, in order and in
+ * batches, with one call at a time.
+ *
+ * <p>Each output has a "repetition" number. It rises when the handler is called again or a durable
+ * step is retried, so that readers can tell that code has run again. See "Output" in
+ * docs/reference/worker-protocol.md.
+ */
 final class Output {
   /** Limits one call. With a full call queued, {@link #add} waits. */
   private static final int BATCH_BYTES_MAX = 256 * 1024;
 
-  /** Calls for one batch while the worker stops. */
+  /** The most calls for one batch once the worker is shutting down. */
   private static final int CLOSING_CALLS_MAX = 3;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -32,7 +39,7 @@ final class Output {
   private static final class Try {
     private final String id;
 
-    /** -1 until it emits. */
+    /** The repetition of this try's output; -1 until it emits. */
     private int repetition = -1;
 
     private Try(String id) {
@@ -48,13 +55,16 @@ final class Output {
   private final Map<String, Integer> ofStep = new HashMap<>();
   private int queuedBytes;
 
-  /** How many outputs were added, and how many of them are stored or dropped. */
+  /** How many outputs were added. {@code offset} counts those that are stored or dropped. */
   private int added;
 
   private int offset;
   private String failure;
 
-  /** The attempt that has last emitted, its repetition, and the highest one of its steps. */
+  /**
+   * The call of the handler that has last emitted. {@code ofAttempt} is its repetition, and {@code
+   * highest} is the highest repetition so far, including those of steps.
+   */
   private Run.Attempt attempt;
 
   private int ofAttempt;
@@ -66,7 +76,7 @@ final class Output {
     this.failure = job.wire.getJobLeaseToken().isEmpty() ? NO_OUTPUT : null;
   }
 
-  /** Runs the code of a step, so that what this thread emits meanwhile belongs to that. */
+  /** Runs one try of a step, so that what this thread emits meanwhile belongs to the step. */
   static <T> T asTry(String id, Callable<T> code) throws Exception {
     return ScopedValue.where(CURRENT, new Try(id)).call(code::call);
   }
@@ -75,7 +85,7 @@ final class Output {
     return CURRENT.isBound();
   }
 
-  /** Throws for what the broker would refuse. */
+  /** Builds an output, and throws if the broker would refuse its name or size. */
   static EmittedOutput.Builder checked(Json json, String name, Object data) {
     if (name.isEmpty() || name.codePointCount(0, name.length()) > Bounds.OUTPUT_NAME_LENGTH_MAX) {
       throw JobFailure.permanent(
@@ -90,7 +100,7 @@ final class Output {
     }
     var output = EmittedOutput.newBuilder().setName(json.redact(name)).setData(text);
     if (isInStep()) {
-      // The id of a step is that of the job, its name, and a count.
+      // A step's id is JOB_ID:NAME:OCCURRENCE.
       var id = CURRENT.get().id;
       var step = id.substring(id.indexOf(':') + 1, id.lastIndexOf(':'));
       output.setStep(Journal.hiddenName(json.texts(), step));
@@ -140,7 +150,7 @@ final class Output {
     return current == null ? ofAttempt : current.repetition;
   }
 
-  /** Waits until all that was added so far is stored or dropped. The lease limits that. */
+  /** Waits until all output so far is stored or dropped. Sending stops when the lease ends. */
   void flush() {
     lock.lock();
     try {
@@ -215,7 +225,10 @@ final class Output {
     return null;
   }
 
-  /** Raises an incident: {@code emit} has returned for what is lost, so the job must not go on. */
+  /**
+   * Raises an incident after the broker has refused a later batch. The handler believes that this
+   * output was stored, because {@code emit} has returned, so the job must not go on.
+   */
   private void stopJob(String reason) {
     var wire = job.wire;
     var request =

@@ -12,18 +12,21 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Sends the progress and the log lines of one job, in one round of calls a second. */
+/**
+ * Sends the progress and the log lines of one job to the broker, batched once a second. Lines are
+ * numbered, so that the broker can ignore a repeated call and learn how many lines were dropped.
+ */
 final class Reporter {
-  /** Lines that wait: all that the history keeps of a job. */
+  /** The most unsent lines; older ones are dropped. The broker's history keeps no more of a job. */
   private static final int LINES_MAX = 1_000;
 
   private static final int LINES_PER_CALL_MAX = 100;
 
-  /** After these, the outcome could not be sent either. */
+  /** Errors that a flush waits out, because the job's outcome could not be sent then either. */
   private static final Set<ErrorCode> OUTAGES =
       Set.of(ErrorCode.UNAVAILABLE, ErrorCode.DEADLINE_EXCEEDED);
 
-  /** One more than the broker keeps, so that it marks the cut. */
+  /** One character more than the broker keeps, so that the broker marks the line as truncated. */
   private static final int TEXT_MAX = 1_001;
 
   private static final long PAUSE_MS = 1_000;
@@ -44,12 +47,15 @@ final class Reporter {
   private final Deque<Line> lines = new ArrayDeque<>();
   private JobProgress progress;
 
-  /** How many lines precede the waiting ones, and how many of those the broker knows of. */
+  /**
+   * The number of the first unsent line. {@code confirmed} counts the lines that the broker knows
+   * of, so the difference is the number of dropped lines that it has not been told about.
+   */
   private long first;
 
   private long confirmed;
 
-  /** Of the last call; null if it has succeeded. */
+  /** The error of the last call; null if it has succeeded. */
   private volatile ErrorCode failure;
 
   private boolean isScheduled;
@@ -117,7 +123,7 @@ final class Reporter {
     return first + lines.size();
   }
 
-  /** Drops this progress, and the lines before a number. */
+  /** Drops the progress unless a newer one has replaced it, and the lines before {@code end}. */
   private synchronized void forget(JobProgress done, long end) {
     if (done != null && done.equals(progress)) {
       progress = null;
@@ -146,8 +152,8 @@ final class Reporter {
   }
 
   /**
-   * Returns the number behind the lines of the call. They stay until the broker has them, which
-   * knows them by the offset.
+   * Makes one call, and returns the number after its last line. After an outage or back pressure,
+   * the lines stay queued. The broker recognizes repeated ones by the offset.
    */
   private long call() {
     var request = ReportProgressRequest.newBuilder();

@@ -3,12 +3,21 @@ package dev.millrace;
 import dev.millrace.contract.v1.IfExists;
 import dev.millrace.contract.v1.JobOptions;
 
-/** The defaults of a job that must be sent, because an absent field means something else. */
+/**
+ * Fills in the options that the SDK must send explicitly when it enqueues a job, because the broker
+ * gives an absent field another meaning than the SDK's default.
+ */
 final class Defaults {
-  /** The format of runs, journals and outbox rows, which store it in the field {@code edition}. */
+  /**
+   * The storage format of all new runs, journals and outbox rows. Its field is named {@code
+   * edition}. Only old data has format 0.
+   */
   static final int FORMAT = 2027;
 
-  /** What such a call names in its place, so that a broker which would ignore the undo refuses. */
+  /**
+   * Sent instead of FORMAT when a handler calls a job with an undo (a compensation). A broker that
+   * would ignore the undo does not know this number, and refuses the call.
+   */
   static final int FORMAT_OF_CALL_WITH_UNDO = 2028;
 
   private Defaults() {}
@@ -28,7 +37,10 @@ final class Defaults {
     return filled.build();
   }
 
-  /** For a job that the handler of an old journal enqueues. It has format 0, and its defaults. */
+  /**
+   * For a job enqueued by a handler whose journal of steps has format 0. The job gets format 0 too,
+   * and its default: an incident after the last attempt.
+   */
   static <O> NewJob<O> fillOld(NewJob<O> job) {
     var options = job.request.getOptions();
     var fails = options.getFailWhenExhausted();
@@ -38,7 +50,9 @@ final class Defaults {
   static <O> NewJob<O> fill(NewJob<O> job) {
     var given = job.request;
     var copy = copyOf(job, fill(given.getOptions()));
-    // The broker has one pending run for AFTER with a debounce, which may take no time.
+    // With a debounce, AFTER keeps one pending run, which gets the latest input. So a debounce
+    // defaults to AFTER, and AFTER alone sets debounceMaxMs, by default to 0: a debounce that takes
+    // no time.
     if (given.getDebounceMs() > 0 && !given.hasIfExists()) {
       copy.request.setIfExists(IfExists.IF_EXISTS_AFTER);
     } else if (given.getDebounceMs() == 0 && given.getIfExists() == IfExists.IF_EXISTS_AFTER) {
@@ -47,7 +61,7 @@ final class Defaults {
     return copy;
   }
 
-  /** A program may use the given job again, so that stays as it is. */
+  /** Copies the job, which must not change because the application may use it again. */
   private static <O> NewJob<O> copyOf(NewJob<O> job, JobOptions options) {
     var copy = new NewJob<>(job.request.getType(), job.input, job.resultType, options);
     copy.request.mergeFrom(job.request.build());

@@ -21,20 +21,23 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
-/** Enqueues jobs, and waits for results. */
+/**
+ * Enqueues jobs, singly or in batches, and waits for their results by long polling. The broker
+ * deduplicates by request id, which makes the retries of a batch safe.
+ */
 final class Enqueuer {
   private static final int BATCH_MAX = 1_000;
   private static final int BATCH_BYTES_MAX = 1_000_000;
 
-  /** Jobs that can share a request id. */
+  /** The most jobs that can share a request id. Each has its own part number within the id. */
   private static final int PARTS_MAX = 100;
 
-  /** Calls for an item that the broker cannot take at the moment, at most. */
+  /** The most calls for a job of a batch that keeps getting a retryable error. */
   private static final int ROUNDS_MAX = 5;
 
   private static final long WAIT_MAX_MS = 50_000;
 
-  /** The time until a wait goes on, when the retries of one call have run out. */
+  /** The pause before polling for a result again, once the retries of one call have run out. */
   private static final long OUTAGE_PAUSE_MS = 1_000;
 
   private final MillraceClient client;
@@ -47,7 +50,10 @@ final class Enqueuer {
     return runOf(job, client.wire().enqueueJob(requestOf(job)));
   }
 
-  /** Enqueues for a step, which may run twice. Returns the key of the run. */
+  /**
+   * Enqueues from a durable step, and returns the key of the run. A step may run twice, so the
+   * request gets an id derived from the step's idempotency key where it needs one.
+   */
   long enqueueOnce(NewJob<?> job, Step step, Json json, ActivatedJob caller) {
     try {
       var request =
@@ -55,7 +61,7 @@ final class Enqueuer {
               .setCallerJobKey(caller.getKey())
               .setCallerLeaseToken(caller.getJobLeaseToken());
       if (request.hasSequence() || request.hasIfExists()) {
-        // No id tells a repeat of these.
+        // With these options, the job's own id does not reveal a duplicate.
         request.setRequestId("step:" + hashOf(step.id()));
       } else if (request.getId().isEmpty() && request.getDebounceMs() == 0) {
         request.setId("step:" + hashOf(step.id())).clearKeepIdMs();
@@ -66,7 +72,7 @@ final class Enqueuer {
     }
   }
 
-  /** A hash has a fixed length, and does not show the key of the step. */
+  /** Hashes a step's id, for a fixed length and to hide the user data that its name may contain. */
   private static String hashOf(String text) {
     try {
       var hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
@@ -126,8 +132,8 @@ final class Enqueuer {
   }
 
   /**
-   * A retried item follows the others of its call, so those whose order counts go in separate
-   * calls.
+   * Whether the item must be enqueued after one of the others: they share a sequence, or an id for
+   * which order matters. It then needs a separate call, because a retry could reorder a batch.
    */
   private static boolean followsAny(EnqueueJobRequest item, Stream<EnqueueJobRequest> others) {
     if (item.hasSequence()) {
@@ -177,7 +183,10 @@ final class Enqueuer {
     return new Enqueued<>(null, error.limited(true, error.isRetryable()));
   }
 
-  /** A new call has a new request id, so it could start a job with an unknown outcome again. */
+  /**
+   * Marks an error as not retryable if the job may have been enqueued. A retry by the application
+   * would have a new request id, and so could start the job twice.
+   */
   private static <O> Enqueued<O> forCaller(Enqueued<O> result) {
     var error = result.error();
     return error == null
@@ -215,7 +224,7 @@ final class Enqueuer {
   private GetResultResponse poll(GetResultRequest.Builder request, LongSupplier leftMs) {
     while (true) {
       var ms = Math.max(0, leftMs.getAsLong());
-      // Only the last call of a wait pays for the queries.
+      // An explanation of a missing result costs the broker queries, so only the last call asks.
       request.setExplain(ms > 0 && ms <= WAIT_MAX_MS).setWaitMs(Math.min(WAIT_MAX_MS, ms));
       try {
         return client.wire().getResult(request);

@@ -16,11 +16,14 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The column {@code options} of an outbox. It refuses before the commit what a relay would refuse
- * after it.
+ * Builds the JSON for the column {@code options} of a transactional outbox. A relay, a separate
+ * program, later sends each committed row to the broker. Options that the relay would refuse are
+ * refused here, while the application's transaction can still roll back.
  */
 final class OutboxOptions {
-  /** Leaves a relay the time for a few tries. */
+  /**
+   * The broker must remember an id at least this long, so that the relay's retries are harmless.
+   */
   private static final long KEEP_MS_MIN = 600_000;
 
   private static final Pattern TAG = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1," + TAG_LENGTH_MAX + "}");
@@ -85,7 +88,10 @@ final class OutboxOptions {
         .json();
   }
 
-  /** See {@link Defaults#fill(NewJob)}. */
+  /**
+   * Whether the job has the debounce of no time that {@link Defaults#fill(NewJob)} adds to AFTER,
+   * so that the latest input wins. Unlike a real debounce, an outbox accepts it.
+   */
   private static boolean isLatestWinning(EnqueueJobRequest.Builder job) {
     return job.getIfExists() == IfExists.IF_EXISTS_AFTER
         && job.hasDebounceMaxMs()
@@ -126,7 +132,7 @@ final class OutboxOptions {
     expect(
         !job.hasIfExists() || !job.getId().isEmpty(),
         "an id to which ifExists applies, but there is none");
-    // The relay adds a tag where no id tells a repeat.
+    // The relay needs one tag to detect duplicates where the job's id cannot reveal them.
     var isTagged =
         job.getOptions().getFailWhenExhausted() || job.hasIfExists() || job.hasSequence();
     var tagsMax = isTagged ? TAGS_MAX - 1 : TAGS_MAX;

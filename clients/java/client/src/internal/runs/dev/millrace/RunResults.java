@@ -5,12 +5,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/** The result of a run, which the broker keeps as an object: see docs/reference/jobs.md. */
+/**
+ * Wraps and unwraps the result of a run, which the broker always stores as a JSON object. Any other
+ * result goes into the member {@code value}. The marker {@code millrace:kind} distinguishes such a
+ * wrapper from an object that the handler has returned. See docs/reference/jobs.md.
+ */
 final class RunResults {
   /** The member that holds a result which is no object. */
   private static final String VALUE = "value";
 
-  /** The member that records a result as nothing or one value, and its two texts. */
+  /** The marker's name. Its two possible JSON values follow. */
   private static final String KIND = "millrace:kind";
 
   private static final String NOTHING = "\"nothing\"";
@@ -19,7 +23,8 @@ final class RunResults {
   private RunResults() {}
 
   /**
-   * The object for the JSON text of any result. Only a run of format 0 does not record its kind.
+   * Returns the object to store for the JSON of any result. {@code recordsKind} is false only for
+   * runs in the old storage format 0, which have no marker.
    */
   static String stored(String result, boolean recordsKind) {
     if (result.startsWith("{")) {
@@ -32,7 +37,10 @@ final class RunResults {
     return "{\"" + KIND + "\":" + kind + "}";
   }
 
-  /** Undoes that with {@code reader}. Without the record, the type decides. */
+  /**
+   * Reads a stored result, and unwraps it. Without the marker, it unwraps only for a type that
+   * cannot be read from an object.
+   */
   static <T> T read(String stored, Type type, BiFunction<String, Type, Object> reader) {
     return read(stored, type, reader, true);
   }

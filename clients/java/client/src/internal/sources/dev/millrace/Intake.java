@@ -7,15 +7,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Whether the jobs of one type are wanted, and whether they can come. The session locks its
- * changes.
+ * Tracks whether a worker wants jobs of one type, and whether it can get them. It wants none while
+ * the application has paused the type or its circuit breaker is open; both count as a pause here.
+ * The "source" is the poll or stream that brings the jobs. Changes need the session's lock.
  */
 final class Intake {
   private static final String OPENING = "has not opened yet";
 
   /**
-   * A push stream outlasts a shorter pause. Only a cancellation ends it, and a job on its way then
-   * stays leased to nobody.
+   * A push stream is closed only after a pause of this length. Closing it means cancelling it, and
+   * a job in flight then stays leased although no worker has it.
    */
   private static final long LONG_PAUSE_MS = 1_000;
 
@@ -27,13 +28,13 @@ final class Intake {
 
   private boolean isPaused;
 
-  /** Ends when jobs are wanted again. */
+  /** A signal that fires when jobs are wanted again. */
   private volatile Stop unwanted = new Stop();
 
   private volatile Stop longPause = new Stop();
   private Future<?> pauseTimer;
 
-  /** It runs with the session locked. */
+  /** Called when jobs are wanted again, with the session's lock held. */
   Runnable onResume = () -> {};
 
   Intake(Session session) {
@@ -89,12 +90,12 @@ final class Intake {
     }
   }
 
-  /** Ends when the present or a later pause has become long. */
+  /** Returns a signal that fires when the present or a later pause has lasted LONG_PAUSE_MS. */
   Stop longPause() {
     return longPause;
   }
 
-  /** Waits for the end of the present pause, if there is one. Returns false after the stop. */
+  /** Waits for the end of the present pause, if any. Returns false if {@code stop} has fired. */
   boolean awaitWanted(Stop stop) {
     if (!isWanted()) {
       try (var either = stop.or(unwanted)) {
@@ -104,7 +105,7 @@ final class Intake {
     return !stop.isDone();
   }
 
-  /** A long poll is answered late, so the first one counts once it has a connection. */
+  /** Counts the source as open once it has a connection, because a long poll may answer late. */
   void connected() {
     problem.compareAndSet(OPENING, "");
   }
@@ -117,7 +118,7 @@ final class Intake {
     problem.set("is refused: " + reason);
   }
 
-  /** Empty if its source is open or paused. */
+  /** Why no jobs can arrive, for the health check. Empty if the source is open or paused. */
   String problem() {
     return isWanted() ? problem.get() : "";
   }

@@ -18,7 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Carries the messages of a job stream by long polls or push, without a bidirectional stream. */
+/**
+ * Emulates the bidirectional job stream for networks that cannot carry one. It receives with long
+ * polls or one server stream ("push"), and sends with separate calls. A session id ties the calls
+ * together, and their offsets let the gateway detect a lost or repeated one. The gateway signals
+ * the regular end of the session with OUT_OF_RANGE.
+ */
 final class JobSession extends ClientCall<WorkRequest, WorkResponse> {
   /** How often a call is tried while a load balancer takes it to gateways without the session. */
   private static final int TRIES_MAX = 64;
@@ -26,10 +31,10 @@ final class JobSession extends ClientCall<WorkRequest, WorkResponse> {
   /** How much later than asked a gateway may answer, in ms. */
   private static final long LATE_MS_MAX = 30_000;
 
-  /** No message joins a call of this size, so that it stays below the 4 MB of a gateway. */
+  /** A call that has reached this size takes no more messages, to stay below a gateway's 4 MB. */
   private static final int CALL_BYTES_MAX = 1_000_000;
 
-  /** The polls follow each other without a pause, and a gateway lets none wait longer. */
+  /** Bounds of a poll: shorter ones would make a busy loop, and a gateway allows no longer ones. */
   private static final long POLL_MS_MIN = 500;
 
   private static final long POLL_MS_MAX = 60_000;
@@ -42,7 +47,7 @@ final class JobSession extends ClientCall<WorkRequest, WorkResponse> {
   /** The length of a poll; 0 for push. */
   private final int waitMs;
 
-  /** Limited by the credits. */
+  /** Needs no bound of its own, because the worker holds a limited number of jobs. */
   private final Queue<WorkRequest> outgoing = new ArrayDeque<>();
 
   private long received;
@@ -111,7 +116,7 @@ final class JobSession extends ClientCall<WorkRequest, WorkResponse> {
     }
     var status = Status.fromThrowable(calls.cancellationCause());
     var end = status.getCode() == Status.Code.OUT_OF_RANGE ? Status.OK : status;
-    // Outcomes that are repeated as calls must not be cancelled with the session.
+    // The listener may resend outcomes as unary calls, which must not inherit the cancellation.
     Context.ROOT.run(() -> listener.onClose(end, new Metadata()));
   }
 

@@ -5,12 +5,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 
-/** Ends polls and push streams. A job that is sent to a cancelled call stays leased to nobody. */
+/**
+ * Tracks a worker's open polls and push streams, and cancels them gently when they must stop. A job
+ * that the gateway sends to a cancelled call stays leased although no worker has it. So a call is
+ * first given time to deliver the jobs in flight.
+ */
 final class OpenCalls {
-  /** After the process has stood still, a single wait would end before the sockets are read. */
+  /**
+   * Waits are counted in steps of this length. After a pause of the process, a single long wait
+   * would expire before the sockets have been read.
+   */
   private static final long STEP_MS = 10;
 
-  /** A call that stops is cancelled after so many steps without a job. That drops its buffers. */
+  /** A stopping call is cancelled after this many steps without a job. Buffered jobs are lost. */
   private static final int QUIET_STEPS = 10;
 
   /** It is cancelled after so many steps even if jobs keep coming. */
@@ -19,7 +26,7 @@ final class OpenCalls {
   /** Steps for a cancellation to reach the gateway. */
   private static final int NOTICE_STEPS = 5;
 
-  /** Longest wait of a job for the calls that stop, in steps. */
+  /** The most steps for which giving a job back waits for the stopping calls to end. */
   private static final int RETURN_STEPS_MAX = 200;
 
   private final Set<Call> calls = ConcurrentHashMap.newKeySet();
@@ -40,7 +47,10 @@ final class OpenCalls {
     return calls.isEmpty();
   }
 
-  /** Whether a call is about to be cancelled. The gateway would send it a job that returns now. */
+  /**
+   * Whether a call is about to be cancelled. A job that is given back now could be sent to that
+   * call, and be lost until its lease ends.
+   */
   boolean isAnyStopping() {
     return calls.stream().anyMatch(call -> demand.isDone() || call.stop.isDone());
   }
@@ -67,7 +77,10 @@ final class OpenCalls {
       this.stop = stop;
     }
 
-    /** Waits for its end. After the stop it is cancelled when {@code received} no longer grows. */
+    /**
+     * Waits for the end of the call. Once {@code stop} has fired, it cancels the call as soon as
+     * the count of received jobs stops growing.
+     */
     <T> T await(CompletableFuture<T> end, IntSupplier received, Runnable cancel) {
       stop.await(end.thenRun(() -> {}), Long.MAX_VALUE);
       var quiet = 0;

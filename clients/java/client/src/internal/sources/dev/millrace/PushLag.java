@@ -4,9 +4,12 @@ import dev.millrace.contract.gateway.ActivatedJob;
 import java.time.Duration;
 
 /**
- * Notices when jobs may have waited in the buffers of one push stream for a good part of their
- * lease. Nobody renews those leases: their tokens would be out of date, and their lost leases would
- * become incidents. An unread job is not older than the last one that was read.
+ * Estimates how long jobs have waited in the buffers of a push stream that the worker is not
+ * reading, so that it can cancel the stream in time. Nobody renews the leases of buffered jobs:
+ * their lease tokens would go stale, and repeatedly lost leases cause incidents.
+ *
+ * <p>Jobs arrive in order, so no unread job is older than the last one that was read. A job's
+ * deadline tells when it was pushed, by the broker's clock.
  */
 final class PushLag {
   /** A job may wait unread for a quarter of its lease. Its first renewal then comes in time. */
@@ -15,7 +18,10 @@ final class PushLag {
   private final long unreadMsMax;
   private final long openedAt = System.nanoTime();
 
-  /** The least distance between the arrival of a job and its deadline: it has waited least. */
+  /**
+   * The smallest difference between a job's arrival and its deadline. The job that has waited least
+   * sets it, so it serves as the offset between the broker's deadlines and the local clock.
+   */
   private long leastMs = Long.MAX_VALUE;
 
   /** When the last job that was read was pushed, counted from the opening. */

@@ -6,7 +6,12 @@ import java.util.Collections;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
-/** The state of the {@link CircuitBreaker} of one job type. The session locks it. */
+/**
+ * The state machine of one job type's {@link CircuitBreaker}. When too many jobs fail, it opens,
+ * and the worker fetches none. After {@code openFor} it is half open, and picks one job as a trial,
+ * whose outcome closes or reopens it. {@link CircuitTriage} decides which failures count and which
+ * job is the trial. Guarded by the session's lock.
+ */
 final class Circuit {
   private enum State {
     CLOSED,
@@ -41,7 +46,10 @@ final class Circuit {
     return state == State.CLOSED || state == State.HALF_OPEN;
   }
 
-  /** Returns whether the handler of this job may begin. Otherwise it is postponed. */
+  /**
+   * Returns whether the job's handler may begin. If not, the job is to be given back to the broker
+   * with the delay {@code postponedMs}.
+   */
   boolean admit(Held job) {
     var key = job.wire.getKey();
     var nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
@@ -61,7 +69,7 @@ final class Circuit {
     return job.postponedMs == 0;
   }
 
-  /** A trial that hangs must not hold back its job type. */
+  /** Closes the circuit if this trial still runs, so that a hanging one cannot block its type. */
   private void closeDespite(long trial) {
     if (state == State.TRYING && trial == trials) {
       moveTo(State.CLOSED);
@@ -86,7 +94,7 @@ final class Circuit {
     }
   }
 
-  /** A permanent failure says nothing about the service. */
+  /** Whether the job itself is at fault, as in a permanent failure, and not a service it calls. */
   private static boolean blamesJob(Throwable error) {
     return error instanceof JobFailure known && known.retries != null && !known.isOfStep
         || error instanceof CodecException coded && coded.isFinal();
@@ -96,7 +104,7 @@ final class Circuit {
     try {
       return Job.attemptOf(job.wire, session.client.json);
     } catch (RuntimeException unreadable) {
-      // The run reports such headers.
+      // Unreadable headers fail the job later, when it is prepared for its handler.
       return 1;
     }
   }

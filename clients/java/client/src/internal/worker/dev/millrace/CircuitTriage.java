@@ -4,37 +4,45 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tells bad jobs from a broken service: which failures a circuit counts, and which job is its
- * trial. The rule is in docs/reference/circuit-breaker.md.
+ * Tells bad jobs from a broken service, for the circuit breaker of one job type. It decides which
+ * failures count, and which job is the trial that may close the circuit. A job that has failed
+ * before may itself be the cause, so only first failures count, and fresh jobs are preferred.
+ *
+ * <p>A worker cannot look into the broker's queue. To see the jobs further back, it postpones those
+ * in front: it gives them back with a delay. A "search" for the trial has two "passes". The first
+ * postpones and compares jobs, and the second takes the best one when it returns. Every third
+ * search is "deep": it also postpones fresh jobs, to find the newest. See
+ * docs/reference/circuit-breaker.md.
  */
 final class CircuitTriage {
-  /** Failed jobs, for brokers that count no attempts. One more, and all are forgotten. */
+  /** Failures are remembered for brokers that count no attempts. A full map is cleared. */
   private static final int REMEMBERED_JOBS_MAX = 10_000;
 
-  /** Jobs without a failure that a search postpones. The next one is the trial. */
+  /** The most fresh jobs that a deep search postpones. The next one becomes the trial. */
   private static final int SKIPPED_JOBS_MAX = 500;
 
-  /** One trial in so many is the newest job, because bad ones may fill the head of the queue. */
+  /** Every third search is deep, because bad jobs may fill the head of the queue. */
   private static final int DEEP_TRIAL_INTERVAL = 3;
 
   private static final long PASS_MS_MIN = 1_000;
 
-  /** A deep pass takes so many times the reach, up to {@link #STRETCH_MAX} short passes. */
+  /** A deep pass lasts this multiple of {@code reachMs}, up to STRETCH_MAX ordinary passes. */
   private static final int REACH_FACTOR = 4;
 
   private static final int STRETCH_MAX = 10;
 
-  /** Failures in a row after which retries yield to other jobs. */
+  /** After this many failures in a row, retries are postponed so that other jobs get a turn. */
   private static final int STREAK_MIN = 3;
 
-  /** A key without its partition rises with each new job of that partition. */
+  /** Removes the partition from a job key. The remaining serial number is higher for newer jobs. */
   private static final long SERIAL_MASK = (1L << 51) - 1;
 
   /**
-   * Its first pass postpones jobs to compare them. The second takes the best when it returns.
+   * What the first pass of a search has found.
    *
-   * @param found the jobs with the fewest failures
-   * @param newest their highest serial number
+   * @param fewest the lowest number of failures of any job
+   * @param found how many jobs have that number
+   * @param newest the highest serial number among those jobs
    */
   private record Search(long beganAtMs, int fewest, int found, long newest) {
     static final Search NONE = new Search(0, Integer.MAX_VALUE, 0, 0);
@@ -63,20 +71,23 @@ final class CircuitTriage {
   private Search search = Search.NONE;
   private long passMs;
 
-  /** Until then, a job that has never failed restarts the search. */
+  /** Until this time, trying a fresh job at once also resets the search. */
   private long restartsUntilMs = Long.MAX_VALUE;
 
-  /** The longest time that a first pass has needed for retries and known jobs. */
+  /** The longest time into a first pass at which retries or previously seen jobs still arrived. */
   private long reachMs;
 
   private long newestKnown;
 
-  /** Jobs that a successful trial has overtaken are excused during so many first attempts. */
+  /**
+   * A successful deep trial suggests that the older jobs which it overtook are bad. For this many
+   * further first attempts, failures of jobs with a serial below {@code excusedBelow} do not count.
+   */
   private int excuses;
 
   private long excusedBelow;
 
-  /** A failure was counted, and no retry has yielded since. */
+  /** A failure was counted, and no retry has been postponed since. */
   private boolean isYieldDue;
 
   private long yieldsUntilMs = Long.MIN_VALUE;
@@ -85,7 +96,10 @@ final class CircuitTriage {
     this.openMs = openMs;
   }
 
-  /** How long a closed circuit postpones a job, so that others can show an outage. */
+  /**
+   * How long a closed circuit postpones a job; 0 for not at all. Retries without a backoff could
+   * otherwise crowd out the fresh jobs whose failures would reveal an outage.
+   */
   long yieldMs(long key, int attempt, long nowMs) {
     if (streak < STREAK_MIN || failuresOf(key, attempt) == 0) {
       return 0;
@@ -97,7 +111,7 @@ final class CircuitTriage {
     return Math.max(yieldsUntilMs, nowMs) - nowMs;
   }
 
-  /** How long a half-open circuit postpones a job. 0: it is the trial. */
+  /** How long a half-open circuit postpones a job. 0 means that the job is the trial. */
   long searchMs(long key, int attempt, long nowMs) {
     var failures = failuresOf(key, attempt);
     var isDeep = (failedTrials + 1) % DEEP_TRIAL_INTERVAL == 0;
@@ -113,11 +127,14 @@ final class CircuitTriage {
       compare(failures, key & SERIAL_MASK, nowMs);
       return failures == 0 && search.found() > SKIPPED_JOBS_MAX ? 0 : passMs;
     }
-    // After the second pass, another worker must have taken the best.
+    // If the best job has not returned in the second pass, another worker has it: take any.
     return passesDone > 1 || search.isBest(failures, key & SERIAL_MASK, isDeep) ? 0 : passMs;
   }
 
-  /** A trial may decide nothing, and must not use up the pass that looks for the jobs behind it. */
+  /**
+   * Resets the search, for a limited time. A trial may end without deciding anything, and must not
+   * use up the pass that looks for the jobs behind it.
+   */
   private void restartSearch(long nowMs) {
     restartsUntilMs = Math.min(restartsUntilMs, nowMs + STRETCH_MAX * nextPassMs(false));
     if (nowMs < restartsUntilMs) {
@@ -127,7 +144,7 @@ final class CircuitTriage {
 
   private long nextPassMs(boolean isDeep) {
     var shortMs = Math.min(openMs, Math.max(PASS_MS_MIN, openMs / 10));
-    // A slow worker needs more time to get past the jobs that it knows.
+    // A slow worker needs more time to get past the jobs that it has seen before.
     var deepMs = Math.min(STRETCH_MAX * shortMs, Math.max(shortMs, REACH_FACTOR * reachMs));
     return isDeep ? deepMs : shortMs;
   }
@@ -139,7 +156,7 @@ final class CircuitTriage {
     search = search.with(failures, serial, nowMs);
   }
 
-  /** Notes the end of a job that is no trial. Returns whether it belongs into the window. */
+  /** Records the outcome of a job that is no trial. Returns whether the circuit counts it. */
   boolean record(long key, int attempt, boolean hasFailed) {
     var isFirst = remember(key, attempt, hasFailed) == 0;
     var isExcused = excuses > 0 && (key & SERIAL_MASK) < excusedBelow;
@@ -169,7 +186,7 @@ final class CircuitTriage {
     return Math.max(attempt - 1, failuresByKey.getOrDefault(key, 0));
   }
 
-  /** Returns the failures of the job before this attempt. */
+  /** Records an outcome, and returns how often the job had failed before this attempt. */
   private int remember(long key, int attempt, boolean hasFailed) {
     var failures = failuresOf(key, attempt);
     streak = hasFailed ? Math.min(streak + 1, STREAK_MIN) : 0;

@@ -6,7 +6,11 @@ import dev.millrace.contract.v1.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Warns once of each option in which a run differs from the job definition of its task. */
+/**
+ * Reconciles a run (an enqueued job) with the job definition that the worker has for its type.
+ * Options that the enqueuer left unset are taken from the definition. Where the run has another
+ * value, the run wins, and the worker warns once per job type and option.
+ */
 final class DefinitionCheck {
   private static final String CODE = "worker-definition-differs";
   private static final int UNSET_ATTEMPTS = 1;
@@ -17,7 +21,10 @@ final class DefinitionCheck {
 
   private DefinitionCheck() {}
 
-  /** Gives a delivery the options that its caller has left unset, ahead of the broker. */
+  /**
+   * Fills in the unset options of a delivered job. The broker adopts them only with the first
+   * failure, but the worker needs them before that.
+   */
   static ActivatedJob supplied(JobOptions defined, ActivatedJob job) {
     if (defined == null || job.getRunUnsetOptions() == 0) {
       return job;
@@ -33,14 +40,16 @@ final class DefinitionCheck {
     return copy.build();
   }
 
-  /** Whether the steps of a job pause as its definition says, since its caller has not said. */
+  /** Whether the job's steps use the definition's backoff, because the enqueuer has set none. */
   static boolean suppliesBackoff(JobOptions defined, ActivatedJob job) {
     return defined != null
         && defined.hasBackoffFromMs()
         && (job.getRunUnsetOptions() & UNSET_BACKOFF) != 0;
   }
 
-  /** The broker takes those options over from a failure. */
+  /**
+   * Attaches the definition's options to a failure, from which the broker adopts the unset ones.
+   */
   static Outcome attached(JobOptions defined, ActivatedJob job, Outcome outcome) {
     if (defined == null || job.getRunUnsetOptions() == 0 || !outcome.hasFail()) {
       return outcome;
@@ -80,7 +89,7 @@ final class DefinitionCheck {
   }
 
   static List<Difference> differences(JobOptions defined, ActivatedJob job) {
-    // The job of a process lacks the field.
+    // Only enqueued jobs have this field. The job of a BPMN task has no options to compare.
     if (defined == null || !job.hasRunFailsWhenExhausted()) {
       return List.of();
     }

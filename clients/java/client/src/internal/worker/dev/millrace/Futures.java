@@ -10,12 +10,19 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A promise of a result is not the result: it is awaited, or refused. */
+/**
+ * Handles the futures that handlers return. It waits for a {@code Future} or {@code
+ * CompletionStage}, and unwraps its exception. It also recognizes other "promises", such as
+ * publishers, so that they are refused instead of being written as the job's result.
+ */
 final class Futures {
-  /** How often a future that gives a future is awaited. What is left then fails the job. */
+  /** The deepest nesting of futures that is awaited. A future beyond it fails the job. */
   private static final int NESTED_MAX = 10;
 
-  /** The time to stop for work that polls its job, in ms. It ends before the job is abandoned. */
+  /**
+   * How long asynchronous work that polls {@code job.lost()} gets to stop, in ms. It is just below
+   * the time after which the worker abandons a handler.
+   */
   private static final long WATCHER_STOP_MS = Run.STOP_MS - 100;
 
   /** By name, because not all of them are on the class path. */
@@ -111,7 +118,8 @@ final class Futures {
     try {
       return future.get();
     } catch (InterruptedException e) {
-      // To cancel a stage does not interrupt its work, but hides when that has stopped.
+      // Cancelling a stage does not interrupt its work, and hides when that has stopped. So if the
+      // work polls the job, wait for it first.
       if (returned instanceof CompletionStage && job.isWatched.get()) {
         awaitStop(future);
       }

@@ -10,7 +10,10 @@ import dev.millrace.contract.v1.ThrowErrorOutcome;
 import java.time.Duration;
 import java.util.Objects;
 
-/** Makes outcomes of what handlers return and throw. */
+/**
+ * Converts what a handler returns or throws into the outcome that is reported to the broker: a
+ * completion, a BPMN error, a failure with its retries and backoff, or giving the job back.
+ */
 final class Outcomes {
   static final String GIVEN_BACK_MESSAGE = "given back by the worker";
 
@@ -27,7 +30,10 @@ final class Outcomes {
       return addressed(outcome, job);
     }
 
-    /** Without the sealed values that the job has opened; {@code json} is null before it began. */
+    /**
+     * Redacts the secrets that the job has decrypted from the error message and stack trace. {@code
+     * json} is null if the job has failed before its variables were read.
+     */
     Verdict redacted(Json json) {
       if (json != null && outcome.hasFail()) {
         var fail = outcome.getFailBuilder();
@@ -55,7 +61,8 @@ final class Outcomes {
 
   static Verdict completed(Json json, ActivatedJob job, Object result) {
     var isRun = "job".equals(job.getElementId()) && job.getBpmnProcessId().startsWith("job.");
-    // The caller of a run of format 0 expects no record of the result's kind.
+    // A result that is no JSON object is wrapped in one, with a marker. Runs in the old storage
+    // format 0 get no marker, because their callers expect none.
     var recordsKind = !job.hasRunEdition() || job.getRunEdition() != 0;
     try {
       var complete =
@@ -81,7 +88,7 @@ final class Outcomes {
     }
   }
 
-  /** The last word about a job that another program ends is the lease which that gets. */
+  /** For a job that another program will complete: a final extension of its lease. */
   static Verdict later(Duration within) {
     var lease = ExtendLeaseOutcome.newBuilder().setLeaseMs(within.toMillis());
     return new Verdict(Outcome.newBuilder().setExtendLease(lease), null);
@@ -92,7 +99,10 @@ final class Outcomes {
     return new Verdict(outcome, null);
   }
 
-  /** Only a failure can name a wait. It leaves the retries as they are. */
+  /**
+   * Gives a job back. Only a failure can carry a delay, so a postponed job is reported as a failure
+   * with unchanged retries.
+   */
   static Verdict givenBack(Held job) {
     if (job.postponedMs == 0) {
       return givenBack();
@@ -136,7 +146,7 @@ final class Outcomes {
     return failure(JobFailure.permanent(cause), 0, 0);
   }
 
-  /** The failure of a job whose outcome could not be made. It runs no code of the user. */
+  /** Fails a job for good after building its outcome has thrown. It calls no application code. */
   static Verdict unreportable(Throwable problem) {
     var name = problem.getClass().getName();
     var reason = "expected an outcome that can be reported, but got a " + name;

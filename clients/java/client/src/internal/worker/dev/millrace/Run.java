@@ -12,11 +12,21 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.MDC;
 
 /**
- * The way of one job through its interceptors and its attempts, until it is decided what the broker
- * is told. The session locks it. "Attempts" in the worker protocol has the rules.
+ * Processes one delivery of a job: calls its interceptors and its handler, enforces the timeout,
+ * and decides which outcome the broker gets. Despite its name, it is not the broker's "run", the
+ * process instance of an enqueued job, which the comments here call an instance.
+ *
+ * <p>A verdict is an outcome that is not sent yet. When the job is lost (cancelled, out of lease,
+ * or given up in a shutdown) or times out, the handler is interrupted. If it does not stop within
+ * {@link #STOP_MS}, it is abandoned: the job is settled without it. A handler with durable steps
+ * records them in a journal, which later deliveries replay, and its job is parked at the broker
+ * while it only waits.
+ *
+ * <p>The session's lock guards the state. "Attempts" in docs/reference/worker-protocol.md has the
+ * rules.
  */
 final class Run {
-  /** How long a handler may go on after its signal, in ms. */
+  /** How long a handler may go on after it was interrupted before it is abandoned, in ms. */
   static final long STOP_MS = 800;
 
   /** One call of the handler. An interceptor that retries makes several. */
@@ -28,7 +38,7 @@ final class Run {
     /** The failure of an attempt whose time-out has passed, else null. */
     private volatile IllegalStateException timeout;
 
-    /** The result or BPMN error, if it counts although a signal comes. */
+    /** The result or BPMN error, if it came before any interrupt. It counts despite a later one. */
     private volatile Object finishedWith = UNFINISHED;
 
     /** Null until the handler makes a step. */
@@ -48,15 +58,15 @@ final class Run {
   private final long beganAt = System.nanoTime();
   private volatile Attempt latest;
 
-  /** Knows the subjects of the job. It is set before any code of the user runs. */
+  /** Converts this job's values, with its codec state. Set before any application code runs. */
   private volatile Json json;
 
-  /** The time-out that came before the stop of the worker, and so decides. */
+  /** A timeout that preceded the worker's shutdown. The job then fails, and is not given back. */
   private IllegalStateException earlierTimeout;
 
   private boolean hasReturned;
 
-  /** What the codec has taken before the first attempt, whose timeout includes it, in ns. */
+  /** The time spent fetching the encryption key, in ns. The first attempt's timeout includes it. */
   private long preparedIn;
 
   /** The handler has succeeded, so the job must not go back as if it had not run. */
@@ -73,13 +83,13 @@ final class Run {
 
   private volatile Reporter reporter;
 
-  /** It is set before any code of the user runs. */
+  /** What the job's headers say of its journal. Set before any application code runs. */
   private volatile Delivery delivery;
 
   /** Gives back what an abandoned handler occupies, when it returns at last. */
   private Runnable onReturn = () -> {};
 
-  /** Makes the run for the present thread. */
+  /** Must be called in the thread that will work on the job, which {@link #stop} interrupts. */
   Run(Session session, Held job) {
     this.session = session;
     this.job = job;
@@ -106,7 +116,7 @@ final class Run {
     } finally {
       session.lock.unlock();
     }
-    // The interrupt and the context of the log belonged to this job, and the thread takes another.
+    // The thread is reused, so clear this job's interrupt flag and logging context.
     Thread.interrupted();
     MDC.clear();
     if (!isAbandoned) {
@@ -114,7 +124,10 @@ final class Run {
     }
   }
 
-  /** Code of the user also runs after the handler: getters, texts of errors, the backoff. */
+  /**
+   * Never throws, although application code runs after the handler too: getters, exception messages
+   * and the backoff function.
+   */
   private Verdict verdictSafely() {
     try {
       return verdict();
@@ -167,19 +180,24 @@ final class Run {
         : Outcomes.completed(afterSuccess(), job.wire, result);
   }
 
-  /** The stores get the timeout anew, so that a slow handler does not lose its result. */
+  /**
+   * Records the success, and returns the converter for the result. The codec's key and object
+   * stores get a full timeout of their own, so that a slow handler does not lose its result.
+   */
   private Json afterSuccess() {
     hasSucceeded = true;
     return json.storingIn(new ResultStorage(session, job, "handler", task.options().timeout));
   }
 
-  /** Until the timeout of the present attempt; null without one. */
+  /** The time until the present attempt times out; null if it has no timeout. */
   Duration timeLeft() {
     var timeout = task.options().timeout;
     return timeout == null ? null : timeout.minusNanos(System.nanoTime() - latest.beganAt);
   }
 
-  /** It counts for the present attempt. Interceptors have none. */
+  /**
+   * Leaves the outcome to another program, unless the attempt is over. An interceptor passes null.
+   */
   void handOver(Attempt attempt, Duration within) {
     if (attempt == null || attempt.isRunning) {
       handedOverFor = within;
@@ -190,14 +208,18 @@ final class Run {
     return !handedOverFor.isZero();
   }
 
-  /** Nobody can see whether code has read its interrupt, so only work from before it counts. */
+  /**
+   * Whether an outcome counts. Once the job is lost, only one from before the interrupt does,
+   * because an interrupted handler may have returned early.
+   */
   private boolean isFinished(Object outcome) {
     return job.lost == null
         || latest != null && latest.finishedWith == outcome; // NOPMD - The very same object.
   }
 
   /**
-   * The innermost link of the interceptors: calls the handler with a job and a signal of its own.
+   * The innermost link of the interceptor chain. Calls the handler with its own copy of the job,
+   * which includes the checkpoints so far, and with its own timeout.
    */
   private Object attempt(Job given) throws Exception {
     var attempt = begin();
@@ -240,13 +262,16 @@ final class Run {
   }
 
   private void finishSteps(Attempt attempt, Job fresh, Throwable thrown) throws Exception {
-    // A handler must account for its journal, even if it has no steps any more.
+    // A replay is checked against the journal even if changed code makes no steps any more.
     if (attempt.steps != null || session.options.isDry || delivery.isUndoing() || isReplay()) {
       steps(attempt, fresh).finish(thrown);
     }
   }
 
-  /** Calls the handler of a dry session. Returns why the worker would refuse the run. */
+  /**
+   * Replays the handler in a dry session, where no step runs and nothing is written. Returns why
+   * the handler does not fit the journal, if so.
+   */
   Optional<String> check() {
     var verdict = verdictSafely();
     var problem =
@@ -260,7 +285,7 @@ final class Run {
     }
   }
 
-  /** The steps of an attempt, which begin with the first one. */
+  /** Returns the attempt's durable operations (steps, sleeps, waits, calls), made on first use. */
   Operations steps(Attempt attempt, Job caller) throws InterruptedException {
     if (attempt.steps != null) {
       return attempt.steps;
@@ -292,7 +317,7 @@ final class Run {
     }
   }
 
-  /** It does not lock the session, because checks warn while they hold the lock of the journal. */
+  /** Does not lock the session, because callers may hold the journal's lock when they log. */
   synchronized Reporter reporter() {
     if (reporter == null) {
       reporter = new Reporter(session, job);
@@ -300,7 +325,7 @@ final class Run {
     return reporter;
   }
 
-  /** A replay does not repeat the information that an earlier run has sent. */
+  /** Adds to the job's log. Info lines are dropped while replaying: they were sent before. */
   void sendLine(Attempt attempt, LogLevel level, String text) {
     var steps = attempt.steps;
     var isRepeated =
@@ -310,7 +335,7 @@ final class Run {
     }
   }
 
-  /** A replay does not repeat what precedes an entry. */
+  /** Streams output. Outside steps, it is dropped while replaying, because it was sent before. */
   void emit(Attempt attempt, String name, Object data) {
     var output = Output.checked(json, name, data);
     var steps = attempt.steps;
@@ -359,7 +384,8 @@ final class Run {
     try {
       job.checkLease();
       if (job.lost != null || job.isReporting) {
-        // An interceptor that retries whatever is thrown ends in its next wait.
+        // Sets the flag, so that an interceptor which retries every exception stops at its next
+        // wait.
         Thread.currentThread().interrupt();
         throw stopped(null);
       }
@@ -375,7 +401,10 @@ final class Run {
     }
   }
 
-  /** Throws in place of a handler that was told to stop, so that no interceptor sees a result. */
+  /**
+   * Ends an attempt. If the handler was interrupted, this throws whatever the handler has returned,
+   * so that no interceptor sees a possibly partial result.
+   */
   private void end(Attempt attempt, Object result, Throwable thrown) throws InterruptedException {
     session.lock.lock();
     try {
@@ -402,7 +431,7 @@ final class Run {
     }
   }
 
-  /** Finished work looks like that of a handler which has seen its interrupt and returned. */
+  /** Warns of a dropped result: finished work cannot be told from a return after the interrupt. */
   private void warnOfDroppedResult(Throwable thrown) {
     if (job.lost == Lost.LEASE_ENDED && (thrown == null || thrown instanceof BpmnError)) {
       session
@@ -443,7 +472,7 @@ final class Run {
     var limit = task.options().timeout;
     var text = "expected the handler to end within its timeout of " + limit + ", but it did not";
     var failure = new IllegalStateException(text, new TimeoutException(text));
-    // Where the handler stands says more than where the timer does.
+    // The handler's stack shows where it hangs, which says more than the timer's stack.
     failure.setStackTrace(attempt.thread.getStackTrace());
     attempt.timeout = failure;
     stopSteps(attempt);
@@ -469,7 +498,10 @@ final class Run {
     session.timer.schedule(() -> session.locked(action), STOP_MS, TimeUnit.MILLISECONDS);
   }
 
-  /** Goes on without a thread that does not stop: that of this timed-out attempt, or any. */
+  /**
+   * Settles the job without waiting for a thread that does not stop. {@code timedOut} is the
+   * attempt whose timeout has passed, or null if the job is lost.
+   */
   private void abandon(Attempt timedOut) {
     if (job.isReporting || timedOut != null && !timedOut.isRunning) {
       return;
@@ -490,7 +522,10 @@ final class Run {
         });
   }
 
-  /** After a success, the thread is stuck in a store or on its way to the report. */
+  /**
+   * The verdict for an abandoned thread, or null if its handler has not succeeded. After a success,
+   * the thread is either about to report, or stuck in a store of the codec.
+   */
   private Verdict ofAbandoned() {
     if (!hasSucceeded || decided != null) {
       return hasSucceeded ? decided : null;
@@ -515,7 +550,10 @@ final class Run {
     }
   }
 
-  /** Sends what the end of the job calls for. Nothing changes {@code job.lost} any more. */
+  /**
+   * Reports the final outcome, unless the job is parked or gone. {@code own} is the handler's
+   * verdict, or null. {@code job.lost} no longer changes at this point.
+   */
   private void conclude(Verdict own) {
     if (job.isParked) {
       session.finish(job, Ending.GIVEN_BACK, null, false);
@@ -547,7 +585,10 @@ final class Run {
     session.report.begin(job, sent, job.endsAt);
   }
 
-  /** Whether a last failure says nothing against the run, which must then not end or be undone. */
+  /**
+   * Whether the worker's code or setup has caused a final failure. The job then gets an incident,
+   * so that a bad release neither fails the instance nor undoes its steps.
+   */
   boolean isCodeAtFault(Throwable failure) {
     var steps = latest == null ? null : latest.steps;
     if (JobFailure.lacksCodec(failure)) {
@@ -559,8 +600,9 @@ final class Run {
   }
 
   /**
-   * Whether the credit of the settled job stays with its abandoned handler, which it does beyond
-   * {@code max} of them. The session is locked.
+   * Returns whether an abandoned handler keeps its job's credit (the worker's capacity for one job)
+   * until it returns. The first {@code max} abandoned handlers free theirs. Further ones keep it,
+   * which bounds the number of threads. Call it with the session's lock held.
    */
   boolean keepsCredit() {
     if (hasReturned) {
@@ -588,7 +630,10 @@ final class Run {
     return true;
   }
 
-  /** See {@link LocalWorkers#blockedTypes}. */
+  /**
+   * For the test broker: whether the handler waits for another thread to release it. With {@code
+   * countsSlow}, a handler without steps also counts while it sleeps or awaits a future.
+   */
   boolean isBlocked(boolean countsSlow) {
     var attempt = latest;
     var wait =
@@ -603,7 +648,7 @@ final class Run {
     return attempt != null && attempt.isRunning && attempt.timeout != null;
   }
 
-  /** Interceptors have no attempt: they see the time-out only while the handler still runs. */
+  /** An interceptor passes null, and sees the timeout only while the handler still runs. */
   boolean isTimedOut(Attempt attempt) {
     return attempt == null ? isTimingOut() : attempt.timeout != null;
   }
@@ -615,7 +660,10 @@ final class Run {
         : job.lost;
   }
 
-  /** Interceptors have no attempt. For them a refusal is a failure. */
+  /**
+   * Whether the handler is being unwound to continue in a later delivery. An interceptor passes
+   * null, and gets true only once the broker has parked the job.
+   */
   boolean isParked(Attempt attempt) {
     var steps = attempt == null ? null : attempt.steps;
     return job.isParked

@@ -5,7 +5,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The one shutdown hook of all workers. With a hook each, the first would halt the others. */
+/**
+ * The JVM shutdown hook that drains all workers of the process, and then halts it: with 0 if no job
+ * was left, and otherwise with 1. With a hook per worker, the first to finish would halt the
+ * others.
+ */
 final class Shutdown {
   static final Shutdown PROCESS = new Shutdown();
 
@@ -16,7 +20,7 @@ final class Shutdown {
 
   private final Set<Drainer> running = new HashSet<>();
 
-  /** These decide the exit code also if they have drained before. */
+  /** Workers that have asked for the hook. They affect the exit code even if drained earlier. */
   private final Set<Drainer> named = new HashSet<>();
 
   synchronized void add(Drainer worker) {

@@ -9,13 +9,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Keeps the running handlers within {@code max}. Credits do that until a handler stays: it lends
- * its credit to another job, and may want to go on while that one runs. The session locks it.
+ * Keeps the number of running handlers within {@code max}: each needs a slot. Normally credits do
+ * that, because each credit lets the broker send one job.
+ *
+ * <p>The exception is a handler that "stays": it waits in memory for a durable sleep, message or
+ * call, to avoid a later replay. It lends its credit and slot to another job, and may want to
+ * continue while that one runs. It then waits in line for a slot. Guarded by the session's lock.
  */
 final class Slots {
   /**
-   * How long a handler stays in its slot if no job is in line. Its stays add up, or a loop of short
-   * ones would keep all other jobs out.
+   * How long a staying handler keeps its slot if no job is in line. Its stays add up, because a
+   * loop of short ones would otherwise keep all other jobs out.
    */
   private static final long LEND_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -36,7 +40,7 @@ final class Slots {
     Stay stay;
   }
 
-  /** It lasts from its write until the handler has a slot again. */
+  /** One stay. It lasts from the journal write that waits until the handler has a slot again. */
   private static final class Stay {
     final long beganAt = System.nanoTime();
     Future<?> timer;
@@ -49,7 +53,7 @@ final class Slots {
   private final AtomicIntegerArray runningOfTask;
   private final int[] staying;
 
-  /** Jobs that wait for a slot. Those that have stayed come first. */
+  /** Jobs that wait for a slot. Those that return from a stay come first. */
   private final List<Held> line = new ArrayList<>();
 
   Slots(Session session) {
@@ -58,7 +62,7 @@ final class Slots {
     this.staying = new int[session.tasks.size()];
   }
 
-  /** It needs no lock. */
+  /** Whether both the worker and this job type have a free slot. It needs no lock. */
   private boolean hasFree(int task) {
     return running.get() < session.options.max
         && runningOfTask.get(task) < session.credits.maxOf(task);
@@ -75,8 +79,8 @@ final class Slots {
   }
 
   /**
-   * Returns whether the job has got one within its part of a time limit. The session is unlocked
-   * while it waits.
+   * Waits for a slot, and returns whether the job has got one. It waits at most WAIT_MAX_MS or a
+   * tenth of {@code limitMs}, and releases the session's lock meanwhile.
    */
   boolean take(Held job, long limitMs) {
     if (tryToTake(job)) {
@@ -96,7 +100,7 @@ final class Slots {
     return job.slot.isTaken;
   }
 
-  /** Forgets a job that is settled. It has its credit afterwards. */
+  /** Frees the slot of a settled job. It takes back a lent credit, for the caller to release. */
   void leave(Held job) {
     endStay(job);
     line.remove(job);
@@ -145,7 +149,7 @@ final class Slots {
     }
   }
 
-  /** Returns whether the handler has a slot to go on in. */
+  /** Ends a stay. Returns whether the handler has a slot in which to continue. */
   boolean returnFromStay(Held job, long limitMs) {
     if (job.slot.stay == null) {
       return false;
@@ -156,7 +160,7 @@ final class Slots {
     return hasSlot;
   }
 
-  /** Takes the credit back even if none is free, so that the next free one brings no job. */
+  /** Takes a lent credit back even if none is free, so that the next free one brings no new job. */
   private void stopLending(Held job) {
     var stay = job.slot.stay;
     if (stay.isAnswered) {

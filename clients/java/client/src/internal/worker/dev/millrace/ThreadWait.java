@@ -2,11 +2,14 @@ package dev.millrace;
 
 import java.util.regex.Pattern;
 
-/** What the thread of a handler waits for, as far as its stack tells. */
+/**
+ * What a handler's thread waits for, judged by its stack. The test broker uses this to tell
+ * handlers at work, for which it waits before it moves the clock, from those that a test blocks.
+ */
 enum ThreadWait {
   /** It computes, or waits for the network or the worker. */
   NONE,
-  /** It sleeps or awaits a future, which may be slow work as well as the design of a test. */
+  /** It sleeps or awaits a future. That may be slow work, or a test may hold it on purpose. */
   SLOW,
   /** Another thread must release it, as from a latch or a queue. */
   RELEASE;
@@ -14,7 +17,10 @@ enum ThreadWait {
   private static final Pattern PRIMITIVE =
       Pattern.compile("(java\\.(lang|util)|jdk\\.internal\\.(misc|vm))\\..*");
 
-  /** Futures is not among them, since it awaits what the handler has returned. */
+  /**
+   * A wait inside the JDK, gRPC or the SDK counts as work. The SDK's class Futures is excepted,
+   * because it awaits the future that the handler has returned.
+   */
   private static final Pattern WORKING =
       Pattern.compile("(java|jdk|sun|io\\.grpc)\\..*|dev\\.millrace\\.(?!Futures)[^.]*");
 

@@ -33,14 +33,17 @@ public final class ApiCalls {
     this.keys = keys.clone();
   }
 
-  /** For a message that may name a tenant of its own. */
+  /** Returns a copy for the tenant that a request names, or this instance if it names none. */
   public ApiCalls forTenant(String own) {
     return own == null || own.isEmpty()
         ? this
         : new ApiCalls(client, own, json.forTenant(own), keys);
   }
 
-  /** Adds texts, or lists of texts, that go with the variables in plain. The codec checks them. */
+  /**
+   * Adds identifiers (strings or lists of them) that the broker gets unencrypted. The payload codec
+   * checks that they contain none of the values that it encrypts in the variables.
+   */
   public ApiCalls withKeys(Object... more) {
     var texts =
         Stream.of(more)
@@ -53,7 +56,10 @@ public final class ApiCalls {
     return tenantId.isEmpty() ? Optional.empty() : Optional.of(tenantId);
   }
 
-  /** Keeps an empty list from widening a bulk call. {@code name} is null if there is none. */
+  /**
+   * Refuses an empty list in the filter of a bulk call, where it would match every run. {@code
+   * name} is the name of that list, or null if none is empty.
+   */
   public static void checkList(String name) {
     if (name != null) {
       throw invalid(
@@ -73,19 +79,22 @@ public final class ApiCalls {
       return send(method, request);
     }
     var limit = client.timeout.plusMillis(waitMs);
-    // This one is answered at the end of its wait, so a missed deadline is a fault that may pass.
+    // GetResult is answered when its wait ends, so a missed deadline is a transient fault.
     return request instanceof GetResultRequest
         ? client.streams.call(method, request, limit, true)
         : client.streams.await(method, request, limit, Repeatable.test(method, request));
   }
 
-  /** The responses of a stream. {@code behind} makes the request that continues after one. */
+  /**
+   * Returns the responses of a stream that reconnects when it breaks. Given a response, {@code
+   * behind} makes the request that resumes after it.
+   */
   public <Q, A> Stream<A> resumed(MethodDescriptor<Q, A> method, Q request, Function<A, Q> behind) {
     var responses = new ResumedStream<>(client.streams, method, request, behind);
     return StreamSupport.stream(responses, false).onClose(responses::close);
   }
 
-  /** No page is fetched before it is needed. */
+  /** Returns the pages of a paginated call. No page is fetched before it is needed. */
   public static <P> Stream<P> pages(
       String firstToken, Function<String, P> fetch, Function<P, String> nextToken) {
     UnaryOperator<P> next =
@@ -113,14 +122,14 @@ public final class ApiCalls {
   }
 
   public String writeVariables(Payload value) {
-    // What has come without envelopes may still have to be sealed.
+    // JSON that was received in plain text may have to be encrypted before it is sent again.
     if (value.text != null && !json.hasCodec()) {
       return value.text;
     }
     return json.writeForCall(value.as(Object.class), true, keys);
   }
 
-  /** For a field of 32 bits. */
+  /** Converts a duration to milliseconds for a field of 32 bits. */
   public static int shortMillis(Duration duration) {
     if (duration.abs().compareTo(Duration.ofMillis(Integer.MAX_VALUE)) > 0) {
       throw invalid("a duration of at most 24 days, but got " + duration);
@@ -138,7 +147,7 @@ public final class ApiCalls {
     return new MillraceException(ErrorCode.INVALID_ARGUMENT, "", "expected " + expected, null);
   }
 
-  /** The text of a message, without the fields that are absent. Spaces divide the names. */
+  /** Implements {@code toString} of a message, without absent fields. Spaces separate the names. */
   public static String describe(String type, String names, Object... values) {
     var text = new StringJoiner(", ", type + "[", "]");
     var each = names.split(" ");

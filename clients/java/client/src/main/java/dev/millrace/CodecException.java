@@ -1,19 +1,22 @@
 package dev.millrace;
 
 /**
- * A {@link VariableCodec} cannot write or read a value. The message never has the value. For a call
- * of the client it is the cause of a {@link MillraceException}.
+ * A {@link VariableCodec}, which encrypts ("seals") and offloads variables, cannot write or read a
+ * value. The message never contains the value. When a call of the client fails for this reason,
+ * this is the cause of its {@link MillraceException}.
  */
 public final class CodecException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /** Why. All but {@link #UNAVAILABLE} give a job an incident at once. */
   public enum Failure {
-    /** The envelope does not have the documented form. */
+    /** The envelope, the JSON object that replaces an encoded value, is invalid. */
     MALFORMED,
     /** The codec has no key store or no object store. */
     NOT_CONFIGURED,
-    /** A value has to be sealed, but there is no valid subject. */
+    /**
+     * A value has to be sealed, but has no valid subject (the owner of a key, such as a customer).
+     */
     NO_SUBJECT,
     /** The store does not have the key. */
     KEY_MISSING,
@@ -21,7 +24,7 @@ public final class CodecException extends RuntimeException {
     KEY_DELETED,
     /** The store does not have the object. */
     OBJECT_MISSING,
-    /** The size, the digest or the tag does not fit. */
+    /** The size, the digest or the authentication tag does not match. */
     DAMAGED,
     /** The value exceeds 256 MiB. */
     TOO_LARGE,
@@ -60,7 +63,7 @@ public final class CodecException extends RuntimeException {
     return new CodecException(failure, "variable '" + name + "': " + getMessage(), getCause());
   }
 
-  /** No code is NOT_FOUND, which callers take for a job or an instance that is gone. */
+  /** Never returns NOT_FOUND, which callers take to mean that a job or an instance is gone. */
   ErrorCode code() {
     return switch (failure) {
       case NO_SUBJECT, TOO_LARGE -> ErrorCode.INVALID_ARGUMENT;

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** Turns the values of an application into JSON and back. {@link Jackson3Mapping#of} makes one. */
 public abstract class JsonMapping {
-  /** Steps of a path that an error shows, at most. That of a cycle has a thousand. */
+  /** The most segments of a path that an error shows. A cyclic value yields about a thousand. */
   private static final int PATH_STEPS_MAX = 20;
 
   /** A value cannot be written or read. The message may quote it; the path does not. */
@@ -40,8 +40,9 @@ public abstract class JsonMapping {
   /**
    * Writes any value.
    *
-   * @param binaries null for Base64
-   * @param keepsZones a time has its region, which only a typed reader takes off again
+   * @param binaries collects the binary values for the payload codec; if null, they become Base64
+   * @param keepsZones whether times include their zone id, which only a reader that knows the type
+   *     can parse
    */
   abstract String write(Object value, Binaries binaries, boolean keepsZones) throws Mismatch;
 
@@ -50,6 +51,6 @@ public abstract class JsonMapping {
   /** Wraps a value, so that it has the type ids of its declared type also inside a map. */
   abstract Object typed(Object value, Type declared);
 
-  /** The properties of a plain record or bean. Any other type may read all names. */
+  /** Tells which variables a type reads: the properties of a plain record or bean, or else all. */
   abstract Predicate<String> namesOf(Type type);
 }

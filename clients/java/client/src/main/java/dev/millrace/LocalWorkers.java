@@ -7,17 +7,18 @@ import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
 /**
- * What the test broker needs to know of its workers in this process. It is not for applications.
+ * Tells the test broker what the workers in this process are doing, so that it can wait for busy
+ * handlers before it moves its clock. It is not for applications.
  *
  * @hidden
  */
 public final class LocalWorkers {
-  /** Those that have started and not drained. */
+  /** The sessions of all workers that have started and not yet drained. */
   static final Set<Session> SESSIONS = ConcurrentHashMap.newKeySet();
 
   private final String portSuffix;
 
-  /** Those of the gateway at {@code host:port}, by any name of the host. */
+  /** Selects the workers of the gateway at {@code host:port} by the port, as host names vary. */
   public LocalWorkers(String address) {
     portSuffix = address.substring(address.lastIndexOf(':'));
   }
@@ -28,8 +29,8 @@ public final class LocalWorkers {
   }
 
   /**
-   * The job types whose handlers are all blocked at this moment, or find no slot beside such
-   * handlers.
+   * The job types that cannot make progress now: all their handlers are blocked, as on a latch, or
+   * blocked handlers occupy all slots of the worker.
    *
    * @param countsSlow whether a handler without steps is blocked while it sleeps or awaits a future
    */

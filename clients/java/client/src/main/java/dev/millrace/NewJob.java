@@ -62,7 +62,10 @@ public final class NewJob<O> {
     return this;
   }
 
-  /** Needs an id. The job waits so long; another with its id replaces it, and waits anew. */
+  /**
+   * Needs an id. The job waits this long; enqueuing the id again replaces its input and restarts
+   * the wait.
+   */
   public NewJob<O> debounce(Duration time) {
     request.setDebounceMs(time.toMillis());
     return this;
@@ -74,7 +77,7 @@ public final class NewJob<O> {
     return this;
   }
 
-  /** Attempts before an incident. Default: 20. */
+  /** How often the job is tried. Default: 20. See {@link #failWhenExhausted} for what follows. */
   public NewJob<O> attempts(int attempts) {
     request.getOptionsBuilder().setAttempts(attempts);
     return this;
@@ -102,7 +105,10 @@ public final class NewJob<O> {
     return this;
   }
 
-  /** Needs an id. Only {@link IfExists#AFTER} goes with a debounce. Default: keep. */
+  /**
+   * Needs an id. Only {@link IfExists#AFTER} goes with a debounce, and is then the default.
+   * Otherwise the default is {@link IfExists#KEEP}.
+   */
   public NewJob<O> ifExists(IfExists rule) {
     if (rule == IfExists.KEEP) {
       request.clearIfExists();
@@ -114,7 +120,7 @@ public final class NewJob<O> {
 
   /**
    * Runs with the same value, of any type, run one at a time and in order. 1 to 200 characters. An
-   * id counts within it. Default: none.
+   * id applies only within its sequence. Default: none.
    */
   public NewJob<O> sequence(String value) {
     request.setSequence(value);
@@ -159,7 +165,7 @@ public final class NewJob<O> {
     return this;
   }
 
-  /** The texts that the broker gets in plain. */
+  /** The identifiers that the broker gets unencrypted, which the codec checks for secrets. */
   String[] keys() {
     return Stream.concat(
             Stream.of(request.getId(), request.getSequence()),
@@ -171,7 +177,7 @@ public final class NewJob<O> {
     return request.getTenantId().isEmpty() ? usual : request.getTenantId();
   }
 
-  /** A call or a schedule would drop these options. */
+  /** Refuses the options that only enqueuing supports. A call or a schedule would drop them. */
   void refuseEnqueueOptions() {
     if (request.hasIfExists()
         || request.hasSequence()

@@ -12,9 +12,9 @@ public final class NewSchedule {
   final Object variables;
   final ScheduleSettings.Builder settings = ScheduleSettings.newBuilder();
 
-  /** What happens at a time while the run before has not ended. */
+  /** What happens to an occurrence (a scheduled time) while the previous run has not ended. */
   public enum Overlap {
-    /** The time does not start. */
+    /** The occurrence is skipped. */
     SKIP,
     /** It starts beside the other run. */
     ALLOW,
@@ -23,13 +23,15 @@ public final class NewSchedule {
     /** The other run is cancelled. */
     REPLACE,
     /**
-     * It waits behind a run that is being retried. Behind one that waits for a worker, {@link
-     * Missed} decides. Otherwise it does not start.
+     * It waits if the previous run is being retried. If that run waits for a worker, {@link Missed}
+     * decides. Otherwise it is skipped.
      */
     AUTO
   }
 
-  /** Which of the times start that have passed in an outage. After a pause, only ALL has any. */
+  /**
+   * Which of the occurrences missed in an outage still start. After a pause, only ALL starts any.
+   */
   public enum Missed {
     /** The latest one. */
     ONCE,
@@ -85,7 +87,7 @@ public final class NewSchedule {
     return this;
   }
 
-  /** An interval of at least 1 s. Its times are its multiples since 1970. */
+  /** An interval of at least 1 s. The schedule fires at its multiples since 1970. */
   public NewSchedule every(Duration interval) {
     settings.setEveryMs(interval.toMillis());
     return this;
@@ -103,7 +105,7 @@ public final class NewSchedule {
     return this;
   }
 
-  /** Each run starts up to so much later than its time. Default: none. */
+  /** Delays each run by up to this much after its scheduled time. Default: none. */
   public NewSchedule jitter(Duration jitter) {
     settings.setJitterMs(jitter.toMillis());
     return this;

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Where a {@link VariableCodec} keeps large values. Many threads use it. An id has 32 hexadecimal
- * digits, and is never used twice. Any exception counts as a failure that may pass.
+ * Where a {@link VariableCodec} keeps large values. It must be thread-safe. An id has 32
+ * hexadecimal digits, and is never used twice. Any exception counts as a transient failure.
  */
 public interface ObjectStore {
   /** Returns when the object is durable. */
@@ -16,8 +16,9 @@ public interface ObjectStore {
   Optional<byte[]> get(String id) throws IOException;
 
   /**
-   * Creates the empty object {@code ".cluster-" + identity}, so that {@code millrace sweep} refuses
-   * other clusters. It is called repeatedly, and its failure fails no write. Default: no mark.
+   * Records that a cluster uses this store, by creating the empty object {@code ".cluster-" +
+   * identity}. {@code millrace sweep}, which deletes unreferenced objects, then refuses to run for
+   * another cluster. It is called repeatedly, and its failure fails no write. Default: no mark.
    */
   default void markCluster(String identity) throws IOException {
     // Marks are optional.

@@ -17,7 +17,7 @@ import java.util.List;
  * }</pre>
  */
 public final class OpenTelemetryRecorder implements JobRecorder {
-  /** Those of the SDK are made for milliseconds. */
+  /** Histogram buckets in seconds. OpenTelemetry's default ones are made for milliseconds. */
   private static final List<Double> BOUNDARIES_SECONDS =
       List.of(0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0, 300.0);
 

@@ -4,8 +4,10 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 
 /**
- * A branch of {@link Job#race} that says what it is. A branch that waits for a message must be one.
- * Any other branch is a function whose label is its index.
+ * A branch of {@link Job#race} that declares whether it is a single durable operation or a function
+ * with several. A branch that waits for a message must be an {@code Operand}, because the kind
+ * decides whether it consumes the message when it loses. A plain {@code Callable} counts as a
+ * function whose label is its index.
  *
  * <pre>{@code
  * job.race(List.of(

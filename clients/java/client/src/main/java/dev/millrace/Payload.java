@@ -14,10 +14,10 @@ public final class Payload {
   /** What the application has given, if {@code text} is null. */
   final Object given;
 
-  /** As the broker has it. */
+  /** The JSON as the broker has sent it; null for a value that the application has given. */
   final String text;
 
-  /** It passes the codec. */
+  /** Whether it holds variables, which the codec may have encrypted or offloaded. */
   private final boolean isVariables;
 
   private final Json json;

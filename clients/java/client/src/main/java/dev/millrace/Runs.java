@@ -15,8 +15,8 @@ public final class Runs {
 
   /**
    * Adds a message to the mailbox of a run, where it stays until {@link Job#receive} takes it.
-   * Retries of the call add no second one. A run that has ended as failed takes the message for its
-   * retry.
+   * Retries of the call add no second one. A run that has ended as failed accepts the message too,
+   * and can receive it if the run is retried.
    *
    * @param data what Jackson writes as an object, or null
    * @return the key of the run
@@ -49,16 +49,16 @@ public final class Runs {
   }
 
   /**
-   * Tries a run again now. A failed one goes on from its journal, and any other that has ended
-   * begins anew. Returns its key.
+   * Retries a run now, and returns its key. A failed run continues after the steps recorded in its
+   * journal. Any other run that has ended starts from the beginning.
    */
   public long retry(RunAddress run) {
     return retry(run, "");
   }
 
   /**
-   * The same, but the first entry with this name and all later ones run again. With a key, the name
-   * is {@code name[key]}.
+   * The same, but the first step or other operation with this name, and all later ones, run again.
+   * For a step made through {@link Job#withKey}, the name is {@code name[key]}.
    */
   public long retry(RunAddress run, String fromStep) {
     var request = RetryRunRequest.newBuilder().setRef(refOf(run)).setFromStep(fromStep);

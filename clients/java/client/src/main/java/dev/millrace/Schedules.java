@@ -58,7 +58,7 @@ public final class Schedules {
     return all.clearNextPageToken().build();
   }
 
-  /** Stops the times of a schedule; runs go on. Returns false if that has changed nothing. */
+  /** Stops starting runs; open runs continue. Returns false if it was paused already. */
   public boolean pause(String id) {
     return client.api().pauseSchedule(call -> call.id(id)).changed();
   }
@@ -77,7 +77,7 @@ public final class Schedules {
     return client.wire().runSchedule(new RunScheduleRequest().id(id));
   }
 
-  /** Starts the past times of a span, both ends included, that have not started: 1,000 at most. */
+  /** Starts up to 1,000 past occurrences in a span, both ends included, that have not started. */
   public BackfillScheduleResponse backfill(String id, Instant from, Instant to) {
     return client.wire().backfillSchedule(new BackfillScheduleRequest().id(id).from(from).to(to));
   }

@@ -3,8 +3,9 @@ package dev.millrace;
 import dev.millrace.contract.v1.EntryFailure;
 
 /**
- * A step or a call has failed. Decide by {@link #getType} and {@link #getCode}, which are the same
- * in each replay. It is final, and has no cause. Uncaught, it makes the job fail for good.
+ * A durable step or a call of another job has failed, and will not be retried. Decide by {@link
+ * #getType} and {@link #getCode}, which are the same in each replay of the handler. The original
+ * exception is not recorded, so there is no cause. Uncaught, it makes the job fail for good.
  */
 public final class StepFailed extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -13,7 +14,7 @@ public final class StepFailed extends RuntimeException {
   private final String type;
   private final String code;
 
-  /** Only an old journal can have a cause. */
+  /** {@code cause} is null, except for a run whose recorded steps have the old storage format 0. */
   StepFailed(String step, EntryFailure failure, Exception cause) {
     super(failure.getMessage(), cause);
     this.step = step;

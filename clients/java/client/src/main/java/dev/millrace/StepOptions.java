@@ -7,7 +7,7 @@ public final class StepOptions {
   static final StepOptions DEFAULTS =
       new StepOptions(null, Duration.ofSeconds(1), Duration.ofMinutes(1), false, null);
 
-  /** 1 unless it has its own. */
+  /** The number of tries if {@code hasOwnTries}, and otherwise 1. */
   final int tries;
 
   final boolean hasOwnTries;
@@ -34,7 +34,7 @@ public final class StepOptions {
     this.timeout = timeout;
   }
 
-  /** Those of a step without options: the attempts and the backoff of its job, and no timeout. */
+  /** The options of a step that names none: the attempts and backoff of its job, and no timeout. */
   public static StepOptions defaults() {
     return DEFAULTS;
   }
@@ -54,8 +54,8 @@ public final class StepOptions {
   }
 
   /**
-   * The durable pause between two tries, which doubles. Default: that of the job if the step has
-   * its attempts, and else from 1 s to 1 minute.
+   * The durable pause between two tries, which doubles. Default: the job's backoff if the step also
+   * uses the job's attempts, and otherwise from 1 s to 1 minute.
    *
    * @throws IllegalArgumentException unless it grows from at least 1 ms
    */

@@ -6,9 +6,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The keys of a {@link VariableCodec}. Many threads use it. After {@link #delete}, the other
- * methods throw a {@link CodecException} with {@code KEY_DELETED} for that subject. Any other
- * exception counts as a failure that may pass.
+ * Stores the encryption keys of a {@link VariableCodec}. Each key belongs to a subject, such as a
+ * customer, so deleting a subject's keys makes its data unreadable. It must be thread-safe.
+ *
+ * <p>After {@link #delete}, the other methods throw a {@link CodecException} with {@code
+ * KEY_DELETED} for that subject. Any other exception counts as a transient failure.
  */
 public interface SubjectKeyStore {
   /**
@@ -39,7 +41,7 @@ public interface SubjectKeyStore {
     return new FolderKeys(folder, null);
   }
 
-  /** The same, but a subject whose newest key is older gets a new one with its next write. */
+  /** The same, but a write first rotates a subject's key that is older than {@code rotateAfter}. */
   static SubjectKeyStore folder(Path folder, Duration rotateAfter) {
     if (rotateAfter.isNegative() || rotateAfter.isZero()) {
       throw new IllegalArgumentException("expected a positive rotateAfter, but got " + rotateAfter);

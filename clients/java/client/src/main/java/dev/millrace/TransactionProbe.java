@@ -3,8 +3,9 @@ package dev.millrace;
 import java.util.Optional;
 
 /**
- * Tells a worker about the transactions of the application. One that is open around a step can be
- * rolled back after the journal has the step as done. The starter for Spring has a probe.
+ * Tells a worker whether the application has a database transaction open, so that it can refuse a
+ * durable step inside one. The transaction could be rolled back after the step was recorded as
+ * done. The Spring Boot starter provides a probe.
  */
 @FunctionalInterface
 public interface TransactionProbe {

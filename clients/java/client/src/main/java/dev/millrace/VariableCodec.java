@@ -5,8 +5,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Moves large variables to an object store, and encrypts named ones with a key for each subject. A
- * {@code byte[]} travels as a binary value. All SDKs of Millrace share the format.
+ * Moves large variables to an object store, and encrypts ("seals") named ones with a key for each
+ * subject, such as a customer. A {@code byte[]} travels as a binary value. The broker sees only an
+ * envelope, a small JSON object, in place of each such value. All SDKs share the format.
  *
  * <pre>{@code
  * var codec = VariableCodec.create()
@@ -49,7 +50,9 @@ public final class VariableCodec {
     owner = StoreOwner.UNKNOWN;
   }
 
-  /** A copy that marks its stores for this owner. */
+  /**
+   * A copy that records this cluster and tenant in its stores, to guard against wrong deletions.
+   */
   VariableCodec(VariableCodec codec, StoreOwner owner) {
     objects = codec.objects;
     thresholdBytes = codec.thresholdBytes;

@@ -62,7 +62,10 @@ public final class VariablesModule extends SimpleModule {
     }
   }
 
-  /** Jackson reads values that it has buffered with a parser of its own. */
+  /**
+   * Refuses fractions for an integer type. A check in the outer parser is not enough, because
+   * Jackson reads the values that it has buffered with a parser of its own.
+   */
   private static final class Exact extends DelegatingDeserializer {
     private static final long serialVersionUID = 1L;
 

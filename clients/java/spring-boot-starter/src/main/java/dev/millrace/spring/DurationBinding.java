@@ -10,7 +10,10 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.env.Environment;
 
-/** Adds our durations to Spring's. A converter would change the application's properties, too. */
+/**
+ * Lets the {@code millrace.*} properties use Millrace's duration syntax, such as {@code 1h30m},
+ * beside Spring's. A global converter would change the application's own properties too.
+ */
 final class DurationBinding extends AbstractBindHandler {
   private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("millrace");
 
@@ -21,7 +24,7 @@ final class DurationBinding extends AbstractBindHandler {
     this.environment = environment;
   }
 
-  /** What Spring can read keeps its meaning. */
+  /** Tries Spring's syntax first, so that what Spring can read keeps its meaning. */
   static Duration parse(String text) {
     try {
       return DurationStyle.detectAndParse(text);

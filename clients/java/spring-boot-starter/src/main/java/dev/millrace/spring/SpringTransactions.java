@@ -5,8 +5,9 @@ import java.util.Optional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Shows the worker the transactions of {@code @Transactional} and {@code TransactionTemplate}. It
- * needs spring-tx.
+ * Detects a transaction of {@code @Transactional} or {@code TransactionTemplate}. The worker
+ * refuses a durable step inside one, because a rollback would lose work that is recorded as done.
+ * It needs spring-tx.
  */
 final class SpringTransactions implements TransactionProbe {
   @Override

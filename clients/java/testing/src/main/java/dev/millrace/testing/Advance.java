@@ -9,12 +9,18 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 
-/** One move of the test broker's clock, with its waits for the workers. */
+/**
+ * Advances the test broker's clock, and waits for the workers to be idle before and after. {@link
+ * #jump} moves it at once, and does not wait for handlers that the test blocks on purpose. {@link
+ * #inSteps} stops at each due time, and waits for all handlers.
+ */
 final class Advance {
   /** Limits each wait of {@link #inSteps}. */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
 
-  /** A handler that is blocked before and after this time is taken for one that the test blocks. */
+  /**
+   * The length of one wait. A handler blocked before and after it counts as blocked by the test.
+   */
   private static final Duration LOOK = Duration.ofMillis(200);
 
   /**

@@ -21,8 +21,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The runs that the entries of a {@link MemoryJournal} have called. Those of a fan-out all start at
- * once.
+ * Starts and tracks the child runs that one job calls, for the in-memory test broker. Each call is
+ * an entry of the job's {@link MemoryJournal}, which is settled when the child ends. A fan-out is a
+ * call with many inputs, whose children all start at once here. An undo is the caller's
+ * compensation for a child that has completed.
  */
 final class MemoryCalls {
   static final JournalEntry STOPPED = MemoryJournal.failed("Canceled", "The fan-out was stopped");
@@ -30,13 +32,13 @@ final class MemoryCalls {
   private final MemoryRuns runs;
   private final BiConsumer<JournalEntry, JournalEntry> settle;
 
-  /** By the id of their entry, as are the inputs. */
+  /** The children of each call. The maps are keyed by entry id: kind, name and occurrence. */
   private final Map<JournalEntry, List<MemoryRun>> called = new HashMap<>();
 
   private final Map<JournalEntry, List<String>> inputs = new HashMap<>();
   private final List<SortedMap<Integer, JournalEntry>> fanOuts = new ArrayList<>();
 
-  /** For each call with an undo: adds to its end what the undo needs, if a child has completed. */
+  /** For each call with an undo: marks its settled entry as undoable if a child has completed. */
   private final Map<JournalEntry, UnaryOperator<JournalEntry>> undoEnds = new HashMap<>();
 
   MemoryCalls(MemoryRuns runs, BiConsumer<JournalEntry, JournalEntry> settle) {
@@ -53,7 +55,7 @@ final class MemoryCalls {
         List.of(runs.start(requestOf(call, call.getVariables()), end -> settle.accept(id, end))));
   }
 
-  /** Returns whether all inputs have come. */
+  /** Collects one part of a fan-out's inputs. Returns whether all of them have arrived. */
   boolean addPart(JournalEntry id, CallAllEntry part) {
     var all = inputs.computeIfAbsent(id, key -> new ArrayList<>());
     all.subList(part.getOffset(), all.size()).clear();
@@ -93,7 +95,7 @@ final class MemoryCalls {
     settleIfWhole.run();
   }
 
-  /** A child that has not ended counts as cancelled. */
+  /** Attaches the outcomes if any child has completed. Unfinished children count as cancelled. */
   private JournalEntry withOutcomes(JournalEntry end, FanOut fanOut) {
     var ends = fanOuts.get(fanOut.getNumber() - 1);
     if (ends.values().stream().allMatch(JournalEntry::hasFailure)) {
@@ -103,7 +105,7 @@ final class MemoryCalls {
     return end.toBuilder().setFanOut(fanOut).setHasUndo(true).build();
   }
 
-  /** The end of an entry, with what its undo needs. */
+  /** Returns the settled form of an entry, with what its undo needs. */
   JournalEntry withUndo(JournalEntry id, JournalEntry end) {
     return undoEnds.getOrDefault(id, UnaryOperator.identity()).apply(end);
   }

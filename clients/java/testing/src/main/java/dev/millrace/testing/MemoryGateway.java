@@ -31,7 +31,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Serves the calls that {@link MemoryRuns} can answer, one at a time. */
+/**
+ * The gRPC server of the in-memory test broker, on a loopback port. It passes each supported call
+ * to {@link MemoryRuns}, one at a time.
+ */
 final class MemoryGateway extends HandlerRegistry {
   private final MemoryRuns runs;
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();

@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The broker's side of one job's journal. "The broker's side" in the worker protocol has the rules.
+ * The journal of one job in the in-memory test broker. It has an entry for each durable step,
+ * sleep, wait and call of the handler. An entry is open until it has its result, and then settled.
+ * Settled entries go to the worker, which replays the handler from them. When a race is decided,
+ * its other entries settle as lost. See "The broker's side" in docs/reference/worker-protocol.md.
  */
 final class MemoryJournal {
   private static final String INTERNAL = "millrace:";
@@ -178,7 +181,7 @@ final class MemoryJournal {
         && wait.getCorrelationKey().equals(message.getCorrelationKey());
   }
 
-  /** Gives at most one message to a receive. */
+  /** Gives at most one message from the run's mailbox to an open {@code receive}. */
   void deliver() {
     for (var id : openIds(one -> one.entry().hasReceive())) {
       var names = open.get(id).entry().getReceive().getNamesList();
@@ -235,7 +238,7 @@ final class MemoryJournal {
     dropped.forEach(calls::cancel);
   }
 
-  /** Returns false if the handler has announced no undo. */
+  /** Begins the compensation of finished steps. Returns false if the handler has declared none. */
   boolean beginUndo() {
     if (hasUndos) {
       for (var id : open.keySet()) {

@@ -26,7 +26,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** One run of a {@link MemoryBroker}, with its attempts and its end. */
+/**
+ * One run (an enqueued or called job) in the in-memory test broker, {@link MemoryBroker}. It
+ * follows the job through activation, parking while its handler waits, retries and its end. A run
+ * that fails or is cancelled is delivered once more if its handler has undos (compensations).
+ */
 final class MemoryRun {
   /** The defaults of a broker. */
   private static final int ATTEMPTS = 20;
@@ -59,7 +63,7 @@ final class MemoryRun {
   private MemoryJournal journal;
   private ObjectNode variables;
 
-  /** The variables without the checkpoint of a step, while there is one. */
+  /** The variables from before the running step's first checkpoint, restored when the step ends. */
   private ObjectNode beforeStep;
 
   private Phase phase;
@@ -161,7 +165,7 @@ final class MemoryRun {
 
   WriteJournalResponse write(WriteJournalRequest write) {
     if (write.hasHandBack()) {
-      // No other worker will come.
+      // The handler does not match the journal. No other worker will come, so raise an incident.
       raise(write.getHandBack());
       return WriteJournalResponse.newBuilder().setParked(true).build();
     }
@@ -228,7 +232,7 @@ final class MemoryRun {
   void fail(FailJobRequest failure) {
     var options = request.getOptions();
     if (failure.getRetries() == retries) {
-      // It is given back.
+      // Unchanged retries mean that the worker gives the job back.
       phase = Phase.WAITING;
     } else if (failure.getRetries() > 0) {
       retries = journal.takeProgress() ? attempts - 1 : failure.getRetries();
@@ -288,7 +292,7 @@ final class MemoryRun {
     }
   }
 
-  /** Its own, or that of a run which it has called. */
+  /** The message of this run's incident, or of one in a run that it has called. */
   Optional<String> incident() {
     return phase == Phase.INCIDENT ? Optional.of(incident) : journal.calls.incident();
   }

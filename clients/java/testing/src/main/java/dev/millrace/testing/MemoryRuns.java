@@ -32,8 +32,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The runs, messages and clock of a {@link MemoryBroker}. All calls come through {@link
- * #exclusively}.
+ * The state of the in-memory test broker, {@link MemoryBroker}: its runs (enqueued or called jobs),
+ * buffered messages and virtual clock. The clock moves only while no handler has work. All calls
+ * come through {@link #exclusively}.
  */
 final class MemoryRuns {
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
@@ -42,10 +43,10 @@ final class MemoryRuns {
   /** How often a call that waits looks whether it was cancelled. */
   private static final long CANCEL_CHECK_MS = 100;
 
-  /** How long a broker keeps a message without a time to live. */
+  /** How long a message without a time to live is buffered for the runs that are already open. */
   private static final long EARLY_MS = 3_600_000;
 
-  /** Only a run with a key below {@code openBelow} gets it. */
+  /** A buffered message. Only a run with a key below {@code openBelow} gets it. */
   private record Kept(PublishMessageRequest message, long untilMs, long openBelow) {}
 
   private final List<MemoryRun> all = new ArrayList<>();
@@ -62,7 +63,7 @@ final class MemoryRuns {
     }
   }
 
-  /** Nobody waits for jobs of other types. */
+  /** Registers the worker's job types. Waits for idle handlers ignore jobs of other types. */
   synchronized void serve(Set<String> types) {
     served.addAll(types);
   }
@@ -76,7 +77,7 @@ final class MemoryRuns {
     return lastKey;
   }
 
-  /** {@code caller} gets the value or failure of the run; null for none. */
+  /** Starts a run. {@code caller} gets its value or failure, and is null unless a job calls it. */
   MemoryRun start(EnqueueJobRequest request, Consumer<JournalEntry> caller) {
     var run = new MemoryRun(this, request, caller);
     all.add(run);
@@ -152,7 +153,10 @@ final class MemoryRuns {
     return dev.millrace.contract.v1.PublishMessageResponse.newBuilder().setMessageKey(key).build();
   }
 
-  /** As at a broker, one run of each job type gets the message. It is kept only if none does. */
+  /**
+   * As at a real broker, one run of each job type gets the message. It is buffered only if none
+   * does.
+   */
   private long offer(PublishMessageRequest message, boolean isEarly) {
     awaitIdle();
     long key = nextKey();
@@ -169,7 +173,7 @@ final class MemoryRuns {
     return key;
   }
 
-  /** Offers the kept messages to a new wait, until it takes one. */
+  /** Offers the buffered messages to a new wait, until it takes one. */
   void offerKept(long runKey, Predicate<PublishMessageRequest> takes) {
     messages.removeIf(kept -> kept.untilMs() <= nowMs);
     messages.stream()
@@ -182,7 +186,7 @@ final class MemoryRuns {
     awaitIdle();
     var newest = all.stream().filter(run -> run.matches(request.getRef())).reduce((a, b) -> b);
     if (newest.filter(MemoryRun::hasFailed).isPresent()) {
-      // No run is retried here, so nobody reads the message.
+      // A real broker keeps the message for a retry of the run. This one has no such retries.
       return SendToRunResponse.newBuilder().setKey(newest.get().key).build();
     }
     var open = find(run -> run.matches(request.getRef()) && run.isOpen());

@@ -44,7 +44,7 @@ final class WideIntegers {
     }
   }
 
-  /** A positive one may be unsigned. */
+  /** For a number beyond a long. A positive one is still accepted if it fits 64 unsigned bits. */
   private static boolean isWide(BigInteger number) {
     return number.signum() < 0 || number.bitLength() > Long.SIZE;
   }
