@@ -1,4 +1,5 @@
-//! Opens TCP connections. The default connector resolves names in the blocking pool of the caller's runtime, which handlers can fill.
+//! Opens TCP connections, and resolves host names in the SDK's own threads. The default connector would use the blocking pool of the
+//! caller's runtime, which job handlers can fill.
 
 use std::io;
 use std::net::{SocketAddr, ToSocketAddrs};
@@ -15,7 +16,7 @@ pub(crate) type Connector = HttpConnector<Resolver>;
 
 pub(crate) fn connector() -> Connector {
     let mut connector = HttpConnector::new_with_resolver(Resolver);
-    // TLS is added around it.
+    // Allows `https` addresses: a TLS layer wraps this connector.
     connector.enforce_http(false);
     connector.set_nodelay(true);
     connector

@@ -1,4 +1,4 @@
-//! Options that documented programs pass, and that choose what is the only behaviour.
+//! Methods that do nothing, and exist so that programs which call them still compile. What they once selected is now the only behaviour.
 
 /// An argument of the methods `edition`, which do nothing.
 #[doc(hidden)]

@@ -1,4 +1,5 @@
-//! Reads and writes JSON, and refuses the numbers that serde_json would turn into `null`.
+//! Writes JSON through a wrapper around `serde_json`'s serializer. The wrapper refuses NaN and the infinities, which would silently become
+//! `null`, and names their path. It also writes a `Duration` as ISO 8601 and a `Vec<u8>` as Base64, like the other SDKs.
 
 use std::any::type_name;
 use std::cell::RefCell;
@@ -13,10 +14,10 @@ use serde_json::value::{RawValue, to_raw_value};
 
 use crate::standard_form::{DURATION, duration_text, read};
 
-/// The writing of one value.
+/// The state shared by all wrappers while one value is written.
 #[derive(Default)]
 struct Writing {
-    /// The way to the value that was refused. It is put together from the inside, while the error returns.
+    /// The path of the refused value. Each level prepends its segment while the error propagates.
     path: RefCell<String>,
     /// Durations and bytes keep the form that serde gives them.
     is_serde_form: bool,
@@ -41,14 +42,14 @@ pub(crate) fn serde_text_of(value: &impl Serialize) -> Result<String, String> {
     Writing { is_serde_form: true, ..Writing::default() }.text_of(value)
 }
 
-/// Reads a JSON object, for which the empty text stands, too.
+/// Reads a JSON object. An empty string counts as `{}`.
 pub(crate) fn read_object<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     let read = read(if text.is_empty() { "{}" } else { text });
     // The unit type says that the caller needs no variables. serde reads it from null only.
     read.or_else(|error| if size_of::<T>() == 0 { serde_json::from_str("null").or(Err(error)) } else { Err(error) })
 }
 
-/// A value, or the serializer that takes it.
+/// Wraps either a value or a serializer, so that the checks also apply to nested values.
 struct Checked<'a, T>(T, &'a Writing);
 
 /// A list, a map or a struct that is being written.
@@ -121,7 +122,7 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
         Ok(Struct::Open(Compound { inner: self.0.serialize_struct(name, length)?, writing: self.1, index: 0, variant: None }))
     }
 
-    /// serde gives it a `Vec` or a slice itself, and has no other way to tell that its items are bytes.
+    /// Writes a `Vec<u8>` or a byte slice as Base64. serde passes the collection itself here, and only its type name reveals the bytes.
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<S::Ok, S::Error> {
         if [type_name::<&Vec<u8>>(), type_name::<&[u8]>()].contains(&type_name::<I>()) && !self.1.is_serde_form {
             let bytes = items.into_iter().map(|item| serde_json::to_value(item).and_then(serde_json::from_value::<u8>));
@@ -194,7 +195,8 @@ compounds! {
     SerializeStructVariant::serialize_field(name) at |object| format!(".{name}");
 }
 
-/// Only its fields tell a `Duration` from another struct with that name.
+/// A struct that is being written. One that may be a `Duration` is buffered (`Held`), because only its fields distinguish it from another
+/// struct with that name.
 enum Struct<'a, S: Serializer> {
     Open(Compound<'a, S::SerializeStruct>),
     Held(Checked<'a, S>, Vec<(Name, Box<RawValue>)>),
@@ -234,7 +236,7 @@ impl<S: ser::SerializeMap> ser::SerializeMap for Compound<'_, S> {
         self.inner.serialize_key(key)
     }
 
-    /// The key is gone by now. Maps and derived code use `serialize_entry`, which has it.
+    /// The key is not known here, so the path shows `*`. Maps and derived code use `serialize_entry`, which knows it.
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), S::Error> {
         self.inner.serialize_value(&Checked(value, self.writing)).inspect_err(|_| self.failed_at(".*"))
     }

@@ -1,4 +1,5 @@
-//! Takes the place of the codec's hooks without the feature `codec`. All values pass as they are.
+//! Replaces the payload codec, which encrypts and offloads variables, in a build without the feature `codec`. It has the methods of
+//! `codec/hooks.rs`, so that callers need no `cfg`, and passes all values through unchanged.
 
 use crate::contract::millrace::v1::{JournalEntry, NewEntry};
 use crate::{Client, Error};

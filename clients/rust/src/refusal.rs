@@ -1,4 +1,5 @@
-//! The typed reason of a failed call. No other module reads the text of a refusal.
+//! The machine-readable reason of a failed call, and how long to wait before a retry. Millrace sends both in the status details. For Zeebe
+//! and gRPC itself they are derived from the error message, which no other module parses.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,6 @@
-//! The result of a run, which the broker keeps as an object: see docs/reference/jobs.md.
+//! Wraps and unwraps the result of a run, which the broker always stores as a JSON object. Any other result goes into the member `value`.
+//! The marker `millrace:kind`, called the "record" in names here, distinguishes such a wrapper from an object that the handler has
+//! returned. Runs in the old storage format 0 have no marker. See docs/reference/jobs.md.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -7,10 +9,10 @@ use serde_json::value::RawValue;
 use crate::json::{read_object, text_of};
 use crate::standard_form::read;
 
-/// The member that records a result as nothing or one value.
+/// The marker's name. Its value says whether the result is nothing or one value.
 const KIND: &str = "millrace:kind";
 
-/// A result that is no object.
+/// The wrapper of a result that is no object.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Wrapped {
@@ -26,7 +28,7 @@ enum Kind {
     Value,
 }
 
-/// The object for any result. One that is no object becomes its member `value`, and the record says so.
+/// Returns the JSON to store for any result. `has_record` says whether a wrapper gets the marker.
 pub(crate) fn run_result_text(result: &impl Serialize, has_record: bool) -> Result<String, String> {
     let text = text_of(result)?;
     Ok(match (text.as_bytes().first(), has_record) {
@@ -46,7 +48,7 @@ pub(crate) fn read_run_result<T: DeserializeOwned>(text: &str) -> serde_json::Re
     }
 }
 
-/// Reads variables, which may be the result of a run. They stay an object, as the contract declares them.
+/// Reads variables that may be the result of a run. The marker is dropped, and they stay an object unless `T` cannot read one.
 pub(crate) fn read_without_record<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     match recorded(text) {
         Some(Wrapped { value: Some(value), .. }) => read_by_type(&format!(r#"{{"value":{value}}}"#)),
@@ -59,7 +61,7 @@ fn recorded(text: &str) -> Option<Wrapped> {
     text.contains(KIND).then(|| serde_json::from_str::<Wrapped>(text).ok())?.filter(|wrapped| wrapped.kind.is_some())
 }
 
-/// Unwraps a result that has no record, for a type that takes no object.
+/// Reads a result without a marker: as the object that it is, or unwrapped if `T` cannot read that object.
 fn read_by_type<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     read_object(text).or_else(|error| match read_object(text) {
         Ok(Wrapped { value: None, .. }) => serde_json::from_str("null").or(Err(error)),

@@ -1,5 +1,9 @@
-//! A `Duration` is ISO 8601 text and a `Vec<u8>` is Base64, as in all SDKs: see docs/reference/sdks.md.
-//! Any program reads these texts, and the forms of serde.
+//! Reads JSON in which a `Duration` is an ISO 8601 string and a `Vec<u8>` a Base64 string, as all SDKs write them (see
+//! docs/reference/sdks.md). serde's own forms, an object and a list of numbers, are accepted too.
+//!
+//! `read` first tries plain `serde_json`, and then the deserializer `Part`, which converts such a string when the target type asks for it.
+//! For `flatten` and tagged enums, serde buffers values before it knows their types, and so bypasses that conversion. The resulting error
+//! locates the string. `read` then rewrites it in the document to serde's form, and starts again.
 
 use std::any::type_name;
 use std::cell::Cell;
@@ -15,10 +19,10 @@ use serde_json::value::RawValue;
 
 /// What serde calls a `Duration` and its fields.
 pub(crate) const DURATION: (&str, [&str; 2]) = ("Duration", ["secs", "nanos"]);
-/// Texts in one value that serde has buffered, for `flatten` or a tagged enum. Each costs one more reading.
+/// The most buffered strings that are rewritten in one document. Each costs another pass over the document.
 const BUFFERED_TEXTS_MAX: usize = 1_000;
 
-/// It has no days, whose length depends on the calendar.
+/// Formats a duration as ISO 8601. The largest unit is the hour, because the length of a day depends on the calendar.
 pub(crate) fn duration_text(duration: Duration) -> String {
     let seconds = duration.as_secs();
     let rest = format!("{}.{:09}", seconds % 60, duration.subsec_nanos());
@@ -42,7 +46,7 @@ fn read_duration(text: &str) -> Option<Duration> {
     rest.is_empty().then(|| Duration::new(seconds, nanos))
 }
 
-/// Like `serde_json::from_str`. Only what that refuses takes the slower way.
+/// Like `serde_json::from_str`, but accepts both forms. Only a document that `serde_json` refuses takes the slower way.
 pub(crate) fn read<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     serde_json::from_str(text).or_else(|refusal| {
         let (mut text, has_texts) = (serde_json::from_str::<&RawValue>(text).map(|raw| raw.get().to_owned())?, Cell::new(false));
@@ -63,10 +67,11 @@ pub(crate) fn read<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     })
 }
 
+/// A deserialization error, which may say how to fix the document.
 #[derive(Debug)]
 struct Misfit {
     message: String,
-    /// The addresses of a text that serde has buffered before it knew the type, and the JSON that this type takes.
+    /// The memory addresses of a buffered string within the document, and the JSON in serde's form that must replace it.
     buffered: Option<(Range<usize>, String)>,
 }
 
@@ -96,11 +101,12 @@ impl Error for Misfit {
     }
 }
 
-/// One value of a valid JSON text.
+/// A deserializer for one value within a valid JSON document.
 #[derive(Clone, Copy)]
 struct Part<'a> {
     text: &'a str,
     is_key: bool,
+    /// Set once any string was converted. Until then, the original error of `serde_json` is the one to report.
     has_texts: &'a Cell<bool>,
 }
 
@@ -125,7 +131,7 @@ impl<'a> Part<'a> {
     }
 }
 
-/// Keeps the order of an object.
+/// Collects the raw members of an object in their order.
 struct Members;
 
 impl<'a> Visitor<'a> for Members {
@@ -148,7 +154,7 @@ impl<'a> IntoDeserializer<'a, Misfit> for Part<'a> {
     }
 }
 
-/// JSON has only texts as keys.
+/// Deserializes scalars. JSON object keys are always strings, so a number or boolean that is a key loses its quotes first.
 macro_rules! scalars {
     ($($method:ident)*) => {$(
         fn $method<V: Visitor<'a>>(self, visitor: V) -> Result<V::Value, Misfit> {
@@ -190,7 +196,7 @@ impl<'a> Deserializer<'a> for Part<'a> {
     }
 
     fn deserialize_newtype_struct<V: Visitor<'a>>(self, name: &'static str, visitor: V) -> Result<V::Value, Misfit> {
-        // By such a name, a `RawValue` asks serde_json for its text.
+        // A `RawValue` uses such a name to ask `serde_json` for the raw JSON.
         if name.starts_with("$serde_json") {
             return self.json().deserialize_newtype_struct(name, visitor).map_err(Misfit::custom);
         }

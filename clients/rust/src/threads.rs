@@ -1,4 +1,4 @@
-//! The blocking threads of the SDK. Handlers can fill those of their own runtime, which must not hold up other jobs.
+//! The SDK's own pool of blocking threads. Handlers can fill the pool of the application's runtime, which must not hold up other jobs.
 
 use std::sync::LazyLock;
 

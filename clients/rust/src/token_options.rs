@@ -1,4 +1,4 @@
-//! Further settings of a token endpoint, and the TLS for it.
+//! Further OAuth settings for the token endpoint, and the TLS configuration for reaching it.
 
 use std::sync::Arc;
 
@@ -52,7 +52,7 @@ impl TokenOptions {
         Ok(self)
     }
 
-    /// Without any authority only an endpoint without TLS can be reached, as in a test.
+    /// Trusts the system's authorities and the added ones. Having none is no error, because an endpoint without TLS still works then.
     pub(crate) fn tls(&self) -> ClientConfig {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs.into_iter().chain(self.authorities.iter().cloned()));

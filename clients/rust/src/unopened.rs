@@ -1,4 +1,6 @@
-//! Which variables a type reads, so that a codec opens them, and a handler without one takes no envelope for a value.
+//! Finds out which variables a type reads. The payload codec replaces encrypted ("sealed"), offloaded and binary values with envelopes,
+//! small JSON objects, and decodes only the variables that are read. A worker without a codec uses this module to fail a job whose handler
+//! would mistake an envelope for the value.
 
 use std::cell::Cell;
 
@@ -8,13 +10,13 @@ use serde_json::Value;
 
 /// The only member of an envelope of the codec.
 pub(crate) const MEMBER: &str = "millrace:codec";
-/// The variable in which a call passes its subject on. A codec hides it from the handler.
+/// The variable in which a job passes its subject (the owner of its encryption key) to what it calls. A codec hides it from the handler.
 pub(crate) const INHERITED: &str = "millrace:subject";
 
 /// The variables that a type reads; `None` for all.
 pub(crate) type Names = Option<&'static [&'static str]>;
 
-/// Says so if `T` would get an envelope of this JSON text.
+/// Returns an error message if `T` would read an envelope in this JSON.
 pub(crate) fn problem_of<T: DeserializeOwned>(text: &str) -> Option<String> {
     let value: Value = (size_of::<T>() > 0 && text.contains(MEMBER)).then(|| serde_json::from_str(text).ok())??;
     let name = match value.as_object().filter(|members| !members.contains_key(MEMBER)) {
@@ -35,7 +37,7 @@ fn has_envelope(value: &Value) -> bool {
     }
 }
 
-/// The fields of a struct, which serde names when it asks for one.
+/// The field names of `T` if it is a struct. serde reveals them to a probing deserializer, which then fails on purpose.
 pub(crate) fn names_of<T: DeserializeOwned>() -> Names {
     let names = Cell::new(None);
     let _ = T::deserialize(Probe(&names));

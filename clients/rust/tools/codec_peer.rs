@@ -1,4 +1,5 @@
-//! Writes and reads values for the other SDKs. test/conformance/languages/codec-pairs.ts describes its lines.
+//! A test program for the payload codec: it encodes and decodes values on stdin and stdout, to check that the SDKs can read each other's
+//! output. test/conformance/languages/codec-pairs.ts describes its line protocol.
 
 use std::error::Error;
 

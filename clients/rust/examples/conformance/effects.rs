@@ -1,4 +1,5 @@
-//! The requests by which the runner sees the effects of a plan, and steers them.
+//! HTTP requests from the conformance worker to the test runner. They show the runner which steps have run, and its answer decides whether
+//! a step succeeds.
 
 use http_body_util::{BodyExt, Empty};
 use hyper::body::Bytes;

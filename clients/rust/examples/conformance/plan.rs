@@ -1,4 +1,5 @@
-//! How the program follows a plan of durable steps.
+//! Interprets a plan: a list of durable steps, sleeps, waits and calls that a conformance test puts into a job's variables. The same plans
+//! run against the worker of every SDK.
 
 use std::future::poll_fn;
 use std::path::PathBuf;

@@ -1,4 +1,5 @@
-//! Calls of the run handle.
+//! For the conformance tests: a job tells the worker to cancel or retry a run, or await its result, at another gateway. The outcome is
+//! returned as a string that the test compares across SDKs.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The items of a call with pages.
+//! Turns a paginated call, or the responses of a server stream, into one `Stream` of items that fetches on demand.
 
 use std::collections::VecDeque;
 use std::pin::Pin;

@@ -12,9 +12,9 @@ use crate::run_result::read_without_record;
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Json {
     pub(super) text: String,
-    /// Why it could not be written or opened.
+    /// Why the value could not be serialized, or decoded by the payload codec. The error surfaces only when the value is used.
     pub(super) problem: Option<(Code, String)>,
-    /// It has had sealed values, which no error may quote.
+    /// The payload codec may have decrypted parts of it, so no error may quote it.
     pub(super) is_secret: bool,
 }
 
@@ -27,7 +27,8 @@ impl Json {
         }
     }
 
-    /// Its text, which is empty for an absent value. Fails if the codec could not open it; the rest of its response is still valid.
+    /// Its JSON text, which is empty for an absent value. Fails if the codec could not decrypt or load it; the rest of its response is
+    /// still valid.
     pub fn text(&self) -> Result<&str, Error> {
         self.problem.as_ref().map_or(Ok(&self.text), |(code, problem)| Err(Error::new(*code, "", problem)))
     }

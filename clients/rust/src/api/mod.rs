@@ -45,7 +45,7 @@ use parts::{Parts, Visit};
 pub use types::*;
 use wire::{FromWire, IntoWire};
 
-/// The calls of the contract. Zeebe has only those of its gateway.
+/// The typed calls of the gRPC API. A Zeebe broker answers only those of its own gateway protocol.
 #[derive(Debug, Clone, Copy)]
 #[must_use]
 pub struct Api<'a>(&'a Client);
@@ -58,7 +58,7 @@ impl Client {
 }
 
 impl Api<'_> {
-    /// Keeps an empty list from widening a bulk call.
+    /// Refuses an empty list in the filter of a bulk call, where it would match every run. `empty` is the name of that list.
     fn check_list(empty: Option<&str>) -> Result<(), Error> {
         let Some(name) = empty else { return Ok(()) };
         Err(Error::invalid(format!(
@@ -79,7 +79,8 @@ impl Api<'_> {
 }
 
 impl<'a> Api<'a> {
-    /// `resume` makes the request continue behind a response. The requests of streams have no variables.
+    /// Reads a server stream that reconnects when it breaks. `resume` changes the request so that it continues after a given response.
+    /// Stream requests have no variables, so nothing is encoded.
     fn stream<Q: Message + Clone + 'a, A: Message + Default + 'a, Out: FromWire<A> + Visit + Send + 'a, T: Unpin + 'a>(
         self,
         rpc: Rpc<Q, A>,
@@ -87,10 +88,10 @@ impl<'a> Api<'a> {
         resume: fn(&mut Q, &A),
         items_of: fn(Out) -> Vec<T>,
     ) -> Items<'a, T> {
-        // That fills in the tenant.
+        // Visiting the request fills in its tenant.
         drop(Parts::of(&mut request, self.0.tenant_id()));
         let responses = Arc::new(Mutex::new(request.into_wire().map(|request| Resumed::new(rpc, request, resume))));
-        // Each response is a page, and any token but the empty one asks for the next.
+        // `Items` expects pages, so each response counts as one. Any token but the empty one makes it ask for the next.
         Items::new(String::new(), move |_| {
             let responses = responses.clone();
             async move {

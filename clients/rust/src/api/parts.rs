@@ -1,4 +1,5 @@
-//! Fills in the tenant of a message, and passes its variables through the codec, at any depth.
+//! Walks a request or response of the typed API, at any depth. It fills in the default tenant, and passes the variables through the payload
+//! codec, which encrypts and offloads values. The generated types implement `Visit` to present their fields.
 
 use super::Json;
 use crate::client::as_object;
@@ -8,11 +9,11 @@ pub(super) trait Visit {
     fn visit<'a>(&'a mut self, _parts: &mut Parts<'a>) {}
 }
 
-/// Those of a message, or of one item of its lists.
+/// The fields that are encoded together: those of a message, or of one item in a list of commands.
 #[derive(Default)]
 struct Group<'a> {
     tenant_id: &'a str,
-    /// They go to the broker in plain.
+    /// Identifiers that the broker gets unencrypted. The codec checks that they contain no secret of the variables.
     keys: Vec<&'a str>,
     variables: Vec<&'a mut Json>,
 }
@@ -23,7 +24,7 @@ pub(super) struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    /// `tenant_id` is the default.
+    /// Collects the parts of a message, and gives it `tenant_id` wherever it names no tenant.
     pub(super) fn of(message: &'a mut dyn Visit, tenant_id: &'a str) -> Self {
         let mut parts = Self { current: Group { tenant_id, ..Group::default() }, items: Vec::new() };
         message.visit(&mut parts);
@@ -44,7 +45,7 @@ impl<'a> Parts<'a> {
         }
     }
 
-    /// An absent filter must not reach beyond the tenant of the client.
+    /// Creates an absent filter if the client has a tenant, so that the search stays within that tenant.
     pub(super) fn filter(&mut self, filter: &'a mut Option<impl Visit + Default>) {
         if !self.current.tenant_id.is_empty() {
             filter.get_or_insert_default();
@@ -74,7 +75,8 @@ impl<'a> Parts<'a> {
         Ok(())
     }
 
-    /// A value that does not open fails no call: the command has had its effect, and an erased subject must not hide a whole page.
+    /// Decodes all variables. A failure is stored in the value and does not fail the call: the command has had its effect, and one value
+    /// whose key was deleted must not hide a whole page.
     pub(super) async fn decode(self, client: &Client) {
         for group in self.groups() {
             for json in group.variables {

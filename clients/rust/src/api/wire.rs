@@ -1,4 +1,4 @@
-//! How the values of fields become those of prost, and back.
+//! Converts the fields of the typed API, such as `Duration` and `Json`, to those of the prost messages on the wire, and back.
 
 use std::time::{Duration, SystemTime};
 

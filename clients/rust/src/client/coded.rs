@@ -1,4 +1,4 @@
-//! Where the values of a client pass the codec.
+//! Connects a client to the payload codec, which encrypts ("seals") secret variables and offloads ("stores") large ones.
 
 use serde::de::DeserializeOwned;
 use tonic::Code;
@@ -18,22 +18,22 @@ impl super::ClientBuilder {
 }
 
 impl Client {
-    /// For one call or one job.
+    /// Returns the codec with fresh state, for one call or one job.
     pub(crate) fn coding(&self) -> Coding {
         self.coding.fresh()
     }
 
-    /// The same for one that writes.
+    /// The same for a call or job that writes. It records the cluster and the tenant in the codec's key and object stores.
     pub(crate) fn coding_for(&self, tenant_id: &str) -> Coding {
         self.coding.writing_for(self, tenant_id)
     }
 
-    /// `keys` go to the broker with the variables, in plain.
+    /// Encodes variables. `keys` are the identifiers that the broker gets unencrypted with them, which must contain no sealed value.
     pub(crate) async fn encode_for(&self, tenant_id: &str, variables: String, keys: &[&str]) -> Result<String, Error> {
         self.coding_for(tenant_id).encode_given(variables, keys).await
     }
 
-    /// Makes one short attempt, because a write waits for it.
+    /// Fetches the identity that the codec records in its stores. It makes one short attempt, because a write waits for it.
     #[cfg(feature = "codec")]
     pub(crate) async fn cluster_identity(&self) -> Option<String> {
         use crate::contract::millrace::v1::{GetClusterIdentityRequest, GetClusterIdentityResponse};
@@ -44,7 +44,7 @@ impl Client {
         Some(tokio::time::timeout(TIMEOUT, asking).await.ok()?.ok()?.identity)
     }
 
-    /// `what` begins the error for a text that `read` refuses.
+    /// Decodes JSON, and parses it with `read`. `what` names the expected value in the error, as in "a result that fits".
     pub(super) async fn decode<T: DeserializeOwned>(
         &self,
         text: String,

@@ -1,4 +1,4 @@
-//! Enqueues jobs. Each has a request id, so it is safe to repeat.
+//! Enqueues jobs, singly or in groups. Each request has a request id by which the broker deduplicates it, so the client can retry it.
 
 use std::marker::PhantomData;
 use std::sync::Mutex;
@@ -75,7 +75,7 @@ impl Client {
         places.into_iter().map(|place| place.and_then(|()| runs.next().unwrap_or_else(missing)).map(JobRun::of)).collect()
     }
 
-    /// The calls follow each other, so the jobs keep their order.
+    /// Sends one call per group, one after another, so that the jobs keep their order.
     async fn enqueue_groups(&self, groups: Vec<Vec<wire::EnqueueJobRequest>>) -> Vec<Result<wire::EnqueueJobResponse, Error>> {
         let (mut runs, mut outage) = (Vec::new(), None::<Error>);
         for mut items in groups {
@@ -105,7 +105,8 @@ impl Client {
         runs
     }
 
-    /// Repeats an item alone if that can help, until one such repeat has failed as well.
+    /// Returns the run for one item of a group. After a retryable error, it retries the item alone. Once such a retry has failed as well,
+    /// `outage` is set, and later items are not retried.
     async fn run_of(
         &self,
         item: wire::EnqueueJobRequest,
@@ -125,7 +126,8 @@ impl Client {
         run
     }
 
-    /// While no try can have been written, each has a new request id: that leads past a partition that is down.
+    /// Enqueues one job, with retries. As long as the broker answers that nothing was written, each retry gets a new request id. Where the
+    /// request id chooses the partition, this gets past a partition that is down.
     pub(crate) async fn enqueue_one(&self, job: wire::EnqueueJobRequest) -> Result<wire::EnqueueJobResponse, Error> {
         let bound_id = Mutex::new(Some(job.request_id.clone()).filter(|id| !id.is_empty()));
         let bound_id = || bound_id.lock().expect("no call panics here");
@@ -146,14 +148,15 @@ impl Client {
 }
 
 impl wire::EnqueueJobRequest {
-    /// The texts that the broker matches, and a codec therefore cannot seal.
+    /// The identifiers that the broker must match, which the payload codec therefore cannot encrypt.
     pub(crate) fn plain_keys(&self) -> Vec<&str> {
         let tags = self.tags.iter().flat_map(|tags| &tags.values).map(String::as_str);
         [self.id.as_str(), self.sequence(), self.queue()].into_iter().chain(tags).collect()
     }
 }
 
-/// A retried item follows the others of its call, but the last input for an id must win, and a sequence must keep its order.
+/// Whether a job can share a call with the group. Retrying a single item reorders it, so jobs whose order matters need separate calls:
+/// those of one sequence, and those for which the last input of an id must win.
 fn may_join(group: &[wire::EnqueueJobRequest], job: &wire::EnqueueJobRequest) -> bool {
     let replaces = job.debounce_ms > 0 || job.if_exists.is_some();
     let follows = |other: &wire::EnqueueJobRequest| {
@@ -162,7 +165,8 @@ fn may_join(group: &[wire::EnqueueJobRequest], job: &wire::EnqueueJobRequest) ->
     group.len() < GROUP_MAX && !group.iter().any(follows)
 }
 
-/// A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome.
+/// Adjusts the error that the application gets after an unknown outcome. Its own retry would have a new request id, so that is safe only if
+/// the job's id deduplicates it.
 pub(super) fn last_error(mut error: Error, job: &wire::EnqueueJobRequest) -> Error {
     let is_unknown = error.is_retryable() && !error.is_unsent() && error.code() != Code::ResourceExhausted;
     if is_unknown || error.is_maybe_written() {

@@ -1,5 +1,6 @@
-//! Chooses the gateway of a call, and ends the calls of one that has fallen silent while another answers. Its connections stay open,
-//! and keepalive would take a minute, because Zeebe's gateways punish more frequent pings.
+//! Chooses the gateway for each call, round robin, and fails the calls of a gateway that has stopped answering while another still answers.
+//! The connections of such a gateway stay open. HTTP/2 keepalive would need a minute to notice, because Zeebe's gateways punish more
+//! frequent pings.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -41,7 +42,7 @@ pub(super) struct Gateway {
 
 #[derive(Debug)]
 struct State {
-    /// A connection of their own, so that no upload delays them.
+    /// The connection for probes. It is separate, so that no upload delays them.
     probes: Option<Channel>,
     open_probes: usize,
     probed_at: Option<Instant>,
@@ -128,7 +129,7 @@ impl Gateways {
         }
     }
 
-    /// Returns whether the gateway answers. A refusal is an answer, so it needs no health service and no credentials.
+    /// Returns whether the gateway answers a health check. An error response counts too, so this needs no health service or credentials.
     fn probe(self: &Arc<Self>, index: usize) -> impl Future<Output = bool> + use<> {
         let (gateways, now) = (self.clone(), Instant::now());
         let mut state = self.all[index].lock();
@@ -177,14 +178,15 @@ impl Gateways {
                     continue;
                 }
             }
-            // One missed probe says little: this process may have stood still itself.
+            // One missed probe says little: this process itself may have been paused.
             if self.misses_probe(index).await {
                 self.give_up_unless_heard(index, since).await;
             }
         }
     }
 
-    /// A refused connection takes as long as silence, because a gateway that shuts down still answers its open calls.
+    /// Probes a gateway. Even a refused connection counts as a miss only after `SILENCE_MAX`, because a gateway that is shutting down
+    /// refuses new connections but still answers its open calls.
     async fn misses_probe(self: &Arc<Self>, index: usize) -> bool {
         let ends_at = Instant::now() + SILENCE_MAX;
         let is_missed = !self.probe(index).await;

@@ -145,14 +145,14 @@ impl<In, Out> JobDefinition<In, Out> {
         self.without_input().variables(input)
     }
 
-    /// What a worker offers with a failure to a run that lacks options.
+    /// The options that a worker sends with a failure. The broker adopts those that the enqueuer of the run has left unset.
     pub(crate) fn defined_options(&self) -> wire::DefinedOptions {
         let wire::JobOptions { attempts, backoff_from_ms, backoff_to_ms, .. } = self.options.wire();
         let fail_when_exhausted = self.options.on_exhausted.map(|end| end == OnExhausted::Fail);
         wire::DefinedOptions { attempts, backoff_from_ms, backoff_to_ms, fail_when_exhausted }
     }
 
-    /// The attempts, the end and the queue, which a worker compares with those of its runs.
+    /// The attempts, `on_exhausted` and the queue. A worker warns if a run that it gets has other values.
     pub(crate) fn run_options(&self) -> (Option<u32>, Option<OnExhausted>, Option<&'static str>) {
         (self.options.attempts, self.options.on_exhausted, self.queue)
     }
@@ -312,7 +312,8 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Runs with the same value, of 1 to 200 characters, run one at a time in the order of their confirmation. An id counts within it.
+    /// Runs with the same value, of 1 to 200 characters, run one at a time, in the order in which the broker has confirmed them. An id
+    /// applies only within its sequence.
     pub fn sequence(mut self, value: impl Into<String>) -> Self {
         self.request.sequence = Some(value.into());
         self
@@ -330,18 +331,20 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// The children of an old journal keep format 0 and its defaults.
+    /// With `is_old`, the job is started by a run whose journal of steps has the old storage format 0. It then gets that format too, and
+    /// its defaults, such as an incident after the last attempt.
     pub(crate) fn of_old_journal(mut self, is_old: bool) -> Self {
         self.options.is_old = is_old;
         self
     }
 
-    /// `tenant_id` is the default.
+    /// Builds the request. `tenant_id` applies unless the job names a tenant.
     pub(crate) fn wire(mut self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
         if self.id.as_deref() == Some("") {
             return Err(Error::invalid("expected the id of a job, but it is empty"));
         }
-        // The broker has one pending run for `After` with a debounce, which may take no time.
+        // With a debounce, `After` keeps one pending run, which gets the latest input. So a debounce defaults to `After`, and `After` alone
+        // gets a debounce that takes no time.
         let after = Some(wire::IfExists::After.into());
         if !self.options.is_old && !self.debounce.is_zero() {
             self.request.if_exists = self.request.if_exists.or(after);
@@ -361,7 +364,8 @@ impl<Out> NewJob<Out> {
         })
     }
 
-    /// For a call or a schedule of this tenant, which decides itself when a run begins.
+    /// Builds the request for a job that a handler calls or a schedule starts. Those decide when the run begins, so this refuses the
+    /// options for timing and deduplication, and another tenant.
     pub(crate) fn wire_within(self, tenant_id: &str, remedy: &str) -> Result<wire::EnqueueJobRequest, Error> {
         let job = self.wire(tenant_id)?;
         if !job.id.is_empty() || job.keep_id_ms.is_some() || job.delay_ms > 0 || job.debounce_ms > 0 {

@@ -1,4 +1,5 @@
-//! Opens a stream again when it breaks: docs/reference/following-runs.md, "Reconnecting".
+//! Reads a server stream, and reconnects with backoff when it breaks. After each response, `resume` changes the request so that a new call
+//! continues from there. See "Reconnecting" in docs/reference/following-runs.md.
 
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use crate::random::random_part;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// How long it tries before its first response, and after a break.
+/// How long to retry before the first response. After a response, `OUTAGE_MAX` applies.
 const FIRST_MAX: Duration = Duration::from_secs(20);
 const OUTAGE_MAX: Duration = Duration::from_secs(600);
 const PASSING: [Code; 6] =

@@ -1,4 +1,5 @@
-//! The transport of all calls: it takes each to a gateway, and ends it if that falls silent.
+//! The transport of all gRPC calls. It sends each to one of the client's gateways, and fails it if that gateway stops answering. Commands
+//! and long calls use separate connections, so that no command waits behind a stream.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -24,7 +25,7 @@ pub(crate) struct Route {
 enum Connection {
     Commands,
     Streams,
-    /// With the index of its gateway.
+    /// A dedicated connection, with the index of its gateway.
     Own(usize, Channel),
 }
 
@@ -78,7 +79,7 @@ impl Service<http::Request<Body>> for Route {
 struct WatchedBody {
     body: Body,
     call: OpenCall,
-    /// `None` once it has ended the body.
+    /// Resolves when the gateway is given up as silent. `None` once that error has ended the body.
     given_up: Option<Pin<Box<dyn Future<Output = Status> + Send>>>,
 }
 

@@ -1,4 +1,5 @@
-//! How a unary call is made. The generator writes one [`Rpc`] for each call of applications.
+//! Describes a unary call: its path, whether it may be retried, and how long it may wait. The code generator writes one [`Rpc`] for each
+//! call of the application API.
 
 use std::marker::PhantomData;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use crate::random::random_id;
 /// A call with the request `Q` and the answer `A`.
 pub(crate) struct Rpc<Q, A> {
     pub(super) policy: Policy,
-    /// Finds the variables that take the trace to the workers.
+    /// Finds the JSON variables in a request, to which the trace context is added for the workers.
     pub(super) traced: fn(&mut Q) -> Vec<&mut String>,
     answer: PhantomData<fn() -> A>,
 }
@@ -18,13 +19,13 @@ pub(crate) struct Rpc<Q, A> {
 pub(super) struct Policy {
     /// `/package.Service/Method`, or only the name of a method that the caller sends to the gateway itself.
     pub(super) path: &'static str,
-    /// A second command can do no harm, although the first one may have been written.
+    /// A retry can do no harm, even if the first command was written.
     pub(super) is_repeatable: bool,
-    /// A repeat by the caller would have another request id.
+    /// The client has made up the request id. A retry by the application would get another one, and would not be deduplicated.
     pub(super) has_random_id: bool,
-    /// How long the gateway may wait on purpose. It is added to the time of an attempt.
+    /// How long the gateway may hold the call on purpose, as in a long poll. It is added to the timeout of an attempt.
     pub(super) wait: Option<Duration>,
-    /// When that time is over, the caller has waited as long as it wanted.
+    /// `wait` is all that the caller wants to wait, and not just one poll of a longer wait.
     pub(super) is_awaited: bool,
 }
 

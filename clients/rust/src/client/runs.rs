@@ -1,4 +1,5 @@
-//! Sends messages to runs, and reads what a replay of them needs.
+//! Sends messages to runs (enqueued jobs). It also reads a run's journal of durable steps, and the outcomes of the jobs that it has called
+//! in bulk (a fan-out), which are needed to replay its handler.
 
 use serde::Serialize;
 
@@ -79,7 +80,7 @@ impl Client {
         self.send(GET_RUN_JOURNAL, request).await
     }
 
-    /// For a reader that has no lease.
+    /// Reads one page of a fan-out's outcomes without a lease token, for a reader that does not hold the job.
     pub(crate) async fn outcomes_page(&self, job_key: i64, fan_out: u32, offset: u32) -> Result<Vec<wire::JournalEntry>, Error> {
         let request = wire::ReadOutcomesRequest { job_key, fan_out, offset, ..Default::default() };
         Ok(self.send(READ_OUTCOMES, request).await?.outcomes)

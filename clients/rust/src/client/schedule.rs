@@ -8,24 +8,24 @@ use super::{NewJob, Variables, millis};
 use crate::Error;
 use crate::contract::millrace::v1 as wire;
 
-/// What happens at a time while the run before has not ended.
+/// What happens to an occurrence (a scheduled time) while the previous run has not ended.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Overlap {
-    /// The time waits behind a run that is being retried. Behind one that waits for a worker, [`Missed`] decides. Otherwise it is skipped.
+    /// It waits if the previous run is being retried. If that run waits for a worker, [`Missed`] decides. Otherwise it is skipped.
     #[default]
     Auto,
-    /// The time does not start.
+    /// It is skipped.
     Skip,
     /// It starts beside the other run.
     Allow,
-    /// It waits. With 100 times waiting, it is skipped.
+    /// It waits. If 100 occurrences are waiting already, it is skipped.
     Queue,
     /// The other run is canceled.
     Replace,
 }
 
-/// What happens to the times that have passed in an outage. Those of a pause start only with `All`.
+/// What happens to the occurrences that were missed in an outage. Those missed in a pause start only with `All`.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Missed {
@@ -84,7 +84,7 @@ impl<Out> NewSchedule<Out> {
         self
     }
 
-    /// An interval of at least 1 s. Its times are its multiples since 1970.
+    /// An interval of at least 1 s. The schedule fires at its multiples since 1970.
     pub fn every(mut self, interval: Duration) -> Self {
         self.settings.every_ms = millis(interval);
         self
@@ -155,9 +155,9 @@ pub struct Schedule {
     pub next_run_at: Option<SystemTime>,
     /// `None` before the first run.
     pub last_run: Option<ScheduleRun>,
-    /// Times that wait for the end of a run.
+    /// How many occurrences wait for the end of a run.
     pub waiting: i32,
-    /// Times that `overlap` has skipped since the last run began.
+    /// How many occurrences `overlap` has skipped since the last run began.
     pub skipped: i32,
 }
 

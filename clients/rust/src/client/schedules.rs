@@ -77,7 +77,7 @@ impl Schedules<'_> {
         }
     }
 
-    /// Stops the times of a schedule. Runs go on. Returns `false` if it was paused already.
+    /// Stops starting runs; open runs continue. Returns `false` if it was paused already.
     pub async fn pause(&self, id: &str) -> Result<bool, Error> {
         Ok(self.of_tenant().api().pause_schedule(api::PauseScheduleRequest::new(id)).await?.changed)
     }
@@ -87,7 +87,7 @@ impl Schedules<'_> {
         Ok(self.of_tenant().api().resume_schedule(api::ResumeScheduleRequest::new(id)).await?.changed)
     }
 
-    /// Starts a run now, also in a pause. Fails with `FailedPrecondition` if it cannot start, or its overlap skips it.
+    /// Starts a run now, even while paused. Fails with `FailedPrecondition` if it cannot start, or the overlap policy skips it.
     pub async fn run(&self, id: &str) -> Result<ScheduleRun, Error> {
         let request = wire::RunScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone(), request_id: random_id() };
         let run = self.client.send(rpcs::RUN_SCHEDULE, request).await?;
@@ -95,7 +95,7 @@ impl Schedules<'_> {
         Ok(ScheduleRun { scheduled_at: time_of(run.scheduled_at_ms), key: run.process_instance_key, state, error: None })
     }
 
-    /// Starts the past times from `from` to `to`, both included, that have not started: at most 1,000. Returns their number.
+    /// Starts the past occurrences from `from` to `to`, both included, that have not started: at most 1,000. Returns their number.
     pub async fn backfill(&self, id: &str, from: SystemTime, to: SystemTime) -> Result<i32, Error> {
         Ok(self.of_tenant().api().backfill_schedule(api::BackfillScheduleRequest::new(id, from, to)).await?.added)
     }

@@ -1,4 +1,4 @@
-//! Sends unary calls. They share one function on bytes, so that a further call adds little to the time of a build.
+//! Sends unary gRPC calls. All of them share one non-generic function on encoded bytes, so that each call adds little compile time.
 
 use prost::Message;
 use prost::bytes::{Buf, BufMut, Bytes};
@@ -44,7 +44,7 @@ impl Client {
     }
 }
 
-/// For messages that are encoded already.
+/// A tonic codec that passes bytes through, for messages that are encoded already.
 pub(super) struct Verbatim;
 
 impl Codec for Verbatim {

@@ -1,4 +1,6 @@
-//! Turns payloads into envelopes and back, with the stores.
+//! The cryptography and store access of the payload codec. It turns the bytes of a value (the payload) into an envelope, the JSON object
+//! that replaces the value, and back. A payload can be "sealed" with AES-256-GCM under the key of a subject, such as a customer. It can
+//! also be "stored" in the object store, and the envelope then holds only a reference.
 
 use std::collections::HashMap;
 
@@ -15,10 +17,10 @@ use super::stores::{BlockingKeys, BlockingObjects, Key};
 
 const TAG_BYTES: usize = 16;
 
-/// It serves one set of variables and keeps keys no longer, so that a deletion takes effect at once.
+/// Caches keys. An instance serves only one set of variables, so that the deletion of a key takes effect at once.
 pub(super) struct Contents<'a> {
     codec: &'a Codec,
-    /// By subject and id; the current one has no id.
+    /// By subject and key id. A subject's current key is cached under `None`.
     keys: HashMap<(String, Option<String>), Key>,
 }
 
@@ -27,7 +29,7 @@ impl<'a> Contents<'a> {
         Self { codec, keys: HashMap::new() }
     }
 
-    /// It seals for this subject without asking the store.
+    /// Starts with the subject's current key, so that sealing needs no call to the key store.
     pub(super) fn with_key(codec: &'a Codec, subject: &str, key: Key) -> Self {
         Self { codec, keys: HashMap::from([((subject.to_owned(), None), key)]) }
     }
@@ -59,7 +61,7 @@ impl<'a> Contents<'a> {
         Ok(fields.into_text())
     }
 
-    /// A digest of a name that only the subject's key can make, in 32 hexadecimal digits.
+    /// Returns an HMAC of a name under the subject's key, as 32 hexadecimal digits.
     pub(super) fn name_digest(&mut self, name: &str, subject: &str) -> Coded<String> {
         let key = hmac::Key::new(hmac::HMAC_SHA256, &self.key(subject, None)?.secret);
         Ok(hex(&hmac::sign(&key, format!("{MEMBER}:name\n{name}").as_bytes()).as_ref()[..16]))

@@ -1,4 +1,9 @@
-//! Writes and reads the entries of a journal. See "Names of steps" in the format of the codec.
+//! Applies the payload codec to the entries of a job's journal, the broker's record of its durable steps, sleeps, waits and calls. To
+//! "seal" is to encrypt with the key of the job's subject, such as a customer. An envelope is the JSON object that holds the result.
+//!
+//! Names can be secret too. A step whose name contains a secret is written under an alias, and its value carries the real name, sealed.
+//! With the option `seal_texts`, every name in a new journal gets an alias. A sleep, wait or call has no value that could carry its name,
+//! so an extra "holder" step precedes it. See "Names of steps" in docs/reference/codec-format.md.
 
 use std::collections::HashMap;
 
@@ -14,29 +19,31 @@ use super::writer::Writer;
 use crate::contract::millrace::v1::new_entry::Kind;
 use crate::contract::millrace::v1::{CallEntry, JournalEntry, NewEntry, StepEntry};
 
-/// An earlier codec refuses this version. It would not find the step by its alias, and would run it again.
+/// Begins the value of a step with an alias. A codec that predates aliases refuses version 2. Otherwise it would not find the step under
+/// its name, and would run it again.
 const ALIAS_HEAD: &str = r#"[{"millrace:codec":{"v":2}},"#;
-/// Leaves room for the random part of an alias.
+/// The longest redacted name that an alias shows. It leaves room for the random suffix.
 const SHOWN_BYTES_MAX: usize = 200;
 /// Begins the aliases of a journal in which all names are sealed.
 const DIGEST_HEAD: &str = "<sealed>:";
-/// Of a step that only holds a name. No handler reaches it, because a journal has fewer entries.
+/// The occurrence (repeat count) of a holder step. It is too high to collide with a real step.
 const HOLDER_OCCURRENCE: u32 = 1_000_000;
-/// The broker does not cut the envelope of a message with so many bytes.
+/// The longest message whose envelope the broker stores in full. A truncated envelope could not be read.
 pub(super) const MESSAGE_BYTES_MAX: usize = 6_000;
 
-/// Of the entries whose names are sealed.
+/// Maps real names to aliases (`by_name`), and aliases back to names (`names`).
 #[derive(Default)]
 pub(super) struct Aliases {
     by_name: HashMap<String, String>,
     names: HashMap<String, String>,
-    /// The journal decides, not the option: a worker does not see open entries, and would open one again under another name.
+    /// Whether every name gets an alias. An existing journal decides this, not the option: a worker cannot see pending sleeps, waits and
+    /// calls, and would start them again under a changed name.
     seals_all: Option<bool>,
 }
 
-/// Adds the steps that hold the names of other entries. `has_journal`: the job has come with one.
+/// Encodes new entries, and adds the holder steps that they need. `has_journal`: the job has arrived with a journal.
 pub(super) fn write(subjects: &Subjects, entries: Vec<NewEntry>, has_journal: bool) -> Coded<Vec<NewEntry>> {
-    // With sealed texts, an invalid one has failed the job already.
+    // The error can be ignored: with `seal_texts`, an invalid subject has failed the job already.
     let subject = subjects.of_step("").unwrap_or_default();
     let seals_all = *subjects.aliases().seals_all.get_or_insert(subjects.codec.seals_texts && subject.is_some() && !has_journal);
     let (mut contents, mut written) = (Contents::new(&subjects.codec), Vec::new());
@@ -59,7 +66,8 @@ pub(super) fn write(subjects: &Subjects, entries: Vec<NewEntry>, has_journal: bo
     Ok(written)
 }
 
-/// What the broker must match. A wait gets the name of its message, for which an alias could not stand.
+/// The identifiers in an entry that stay unencrypted. A wait's message name defaults to the entry's name, so it is filled in here, before
+/// an alias replaces that.
 fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
     fn tags_of(call: &CallEntry) -> impl Iterator<Item = &String> {
         call.tags.iter().flat_map(|tags| &tags.values)
@@ -80,7 +88,7 @@ fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
     }
 }
 
-/// Returns the step that must precede a sleep, wait or call to hold its name.
+/// Encodes an entry that is no step. Returns the holder step that must precede it, if any.
 fn write_open(subjects: &Subjects, entry: &mut NewEntry, seals_all: bool) -> Coded<Option<NewEntry>> {
     if let Some(Kind::Call(call)) = &mut entry.kind {
         call.variables = Writer::new(subjects).call(&call.variables)?;
@@ -123,7 +131,7 @@ fn write_step(subjects: &Subjects, name: &mut String, step: &mut StepEntry) -> C
     Ok(())
 }
 
-/// Entries come in the order of the journal.
+/// Decodes an entry. Call it in journal order, because a sleep, wait or call gets its real name from an earlier step.
 pub(super) fn read(subjects: &Subjects, mut entry: JournalEntry) -> Coded<JournalEntry> {
     let open = |fields: Fields| Contents::new(&subjects.codec).read(&fields).map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     if entry.value.starts_with(ALIAS_HEAD)

@@ -1,4 +1,6 @@
-//! What takes the place of a sealed, stored or binary value. See "Envelopes" in the format of the codec.
+//! The envelope: the JSON object with which the payload codec replaces a value that is encrypted ("sealed"), offloaded to the object store
+//! ("stored") or binary. A subject is the owner of a key, such as a customer. A user's member with the envelope's name gets a `~` appended,
+//! so that it cannot pass for one. See "Envelopes" in docs/reference/codec-format.md.
 
 use std::sync::LazyLock;
 
@@ -16,7 +18,7 @@ const DIGEST_DIGITS: usize = 64;
 const SUBJECT_BYTES_MAX: usize = 256;
 const KEY_ID_MAX: usize = 64;
 
-/// Inside the program, JSON has a binary value as an envelope with this mark. Data of users that looks like one lacks it.
+/// Between serde and the codec, a binary value is an envelope with this random mark. User data that looks like an envelope lacks it.
 static MARK: LazyLock<String> = LazyLock::new(crate::random::random_id);
 
 #[derive(Serialize, Deserialize)]
@@ -55,7 +57,7 @@ impl Fields {
         Self { data: Some(BASE64_STANDARD.encode(bytes)), mark: Some(MARK.clone()), ..Self::new(BYTES) }
     }
 
-    /// Checks the text of an object that has [`MEMBER`].
+    /// Parses and validates the JSON of an object that has [`MEMBER`].
     pub(super) fn of(text: &str) -> Coded<Self> {
         let Ok(Envelope { fields }) = serde_json::from_str(text) else {
             return Err(CodecError::malformed("it has a second member, or a field is missing or invalid"));
@@ -94,7 +96,7 @@ impl Fields {
         if self.r#type == BYTES && self.subject.is_none() && self.problem().is_none() { self.content().ok()? } else { None }
     }
 
-    /// The bytes, if the text is that of [`Self::binary`] in this program.
+    /// Returns the bytes if [`Self::binary`] has made this JSON in this process.
     pub(super) fn own_bytes(text: &str) -> Option<Vec<u8>> {
         Self::of(text).ok().filter(|fields| fields.mark.as_ref() == Some(&*MARK))?.plain_bytes()
     }

@@ -1,4 +1,5 @@
-//! The failures of the codec.
+//! The failures of the payload codec, which encrypts ("seals") secret variables and offloads large ones. It replaces each with an envelope,
+//! a small JSON object. Every key belongs to a subject, such as a customer.
 
 use std::fmt;
 
@@ -22,7 +23,7 @@ pub enum CodecFailure {
     KeyDeleted,
     /// The store does not have the object.
     ObjectMissing,
-    /// The size, the digest or the tag does not fit.
+    /// The size, the digest or the authentication tag does not match.
     Damaged,
     /// The value exceeds 256 MiB.
     TooLarge,
@@ -73,7 +74,7 @@ impl CodecError {
         Self::new(self.failure, format!("variable '{name}': {}", self.message))
     }
 
-    /// No code is `NotFound`, which callers take for a job or an instance that is gone.
+    /// Never uses the code `NotFound`, which callers take to mean that a job or an instance is gone.
     pub(super) fn into_error(self) -> Error {
         let code = match self.failure {
             CodecFailure::NoSubject | CodecFailure::TooLarge => Code::InvalidArgument,

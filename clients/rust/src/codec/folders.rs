@@ -1,4 +1,9 @@
-//! Stores in folders. Programs in other languages share them: see "Object stores" and "Key stores" in the format of the codec.
+//! The payload codec's object store (for large values) and key store (for encryption) in folders, in a layout that all SDKs share.
+//!
+//! Each subject (the owner of keys, such as a customer) has a subfolder with the files `1.key`, `2.key` and so on, of which the highest is
+//! current. Deleting a subject leaves the tombstone file `deleted`, which blocks new keys. A `.use` file records one "use" of the keys: the
+//! subject variable, tenant and cluster of a writer. `millrace erase --keys` reads these files to refuse the store of another cluster. See
+//! "Object stores", "Key stores" and "Marks" in docs/reference/codec-format.md.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -13,7 +18,7 @@ use super::threads::in_pool;
 
 const DELETED: &str = "deleted";
 const KEY_DIGITS_MAX: usize = 15;
-/// Further uses of a key are noted as unknown.
+/// Beyond this many uses, only the empty use `{}` is written. It says that the list is incomplete.
 const USES_MAX: usize = 64;
 
 type Stored<T> = Result<T, StoreError>;
@@ -36,7 +41,7 @@ impl FolderStore {
 impl ObjectStore for FolderStore {
     async fn put(&self, id: &str, content: Vec<u8>) -> Stored<()> {
         let file = self.file_of(id)?;
-        // Nobody knows the id before this returns, so nobody sees a part of the file.
+        // No atomic rename is needed: no reader learns the id before the file is complete.
         within(&self.0, move |folder| Ok(write(&file, &content, 0o666).and_then(|()| sync(folder))?)).await
     }
 
@@ -65,14 +70,14 @@ impl FolderKeys {
         Self { root: folder.into(), age_max: None }
     }
 
-    /// A subject whose newest key is older gets a new one with its next write. Default: never.
+    /// Makes a write first rotate a subject's key that is older than `age`. Default: never.
     #[must_use]
     pub fn rotate_after(mut self, age: Duration) -> Self {
         self.age_max = Some(age);
         self
     }
 
-    /// Keeps each distinct use, which is JSON.
+    /// Records a use, given as JSON, unless it is recorded already.
     pub(super) async fn note_use(&self, subject: &str, text: String) -> Stored<()> {
         self.of(subject, move |subject| subject.note_use(&text)).await
     }
@@ -117,7 +122,7 @@ impl Subject {
 
     fn get(&self, number: Option<u64>) -> Stored<Option<Key>> {
         let bytes = number.map(|number| unless_missing(fs::read(self.file_of(number)))).transpose()?.flatten();
-        // After the read, so that a key which is being deleted does not count as missing.
+        // Checked after the read, so that a concurrent deletion is not reported as a missing key.
         self.expect_undeleted()?;
         let Some((number, bytes)) = number.zip(bytes) else { return Ok(None) };
         let damaged = |_| CodecError::new(CodecFailure::Damaged, format!("expected 32 bytes in {}", self.file_of(number).display()));
@@ -172,7 +177,7 @@ impl Subject {
         }
         let draft = self.folder.join(format!("{}.tmp", random_id()?));
         match self.make_folder().and_then(|()| write(&draft, text.as_bytes(), 0o600)).and_then(|()| fs::rename(&draft, file)) {
-            // A program that may only read keys can still seal, and a deletion removes drafts.
+            // Not errors: a program with read-only access must still be able to encrypt, and a concurrent deletion removes the draft.
             Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem | ErrorKind::NotFound) => {
                 Ok(())
             }
@@ -180,7 +185,7 @@ impl Subject {
         }
     }
 
-    /// 0 if there is no key.
+    /// The number of the newest key, or 0 if there is none.
     fn newest(&self) -> Stored<u64> {
         self.expect_undeleted()?;
         Ok(numbers_of(&self.names()?).max().unwrap_or(0))
@@ -223,7 +228,7 @@ fn numbers_of(names: &[String]) -> impl Iterator<Item = u64> {
     names.iter().filter_map(|name| number_of(name.strip_suffix(".key")?))
 }
 
-/// Storage that is not mounted must not look like an empty store.
+/// Runs `work` in a blocking thread. Fails if the folder is missing, because unmounted storage must not look like an empty store.
 async fn within<T: Send + 'static>(folder: &Path, work: impl FnOnce(&Path) -> Stored<T> + Send + 'static) -> Stored<T> {
     let folder = folder.to_owned();
     let missing = |folder: &Path| format!("expected the folder {}, but it is missing. Create or mount it", folder.display());
@@ -247,7 +252,7 @@ fn write(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     file.sync_all()
 }
 
-/// Windows cannot open a folder.
+/// Syncs a folder, except on Windows, which cannot open one.
 fn sync(folder: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
 }

@@ -1,12 +1,14 @@
-//! Recognizes a value that a library has escaped, cut, spaced or put into another case.
+//! Finds secret values in error messages and logs, even after a library has escaped, truncated or spaced them, or changed their case. It
+//! compares only ASCII letters and digits ("letters" below), in lower case, and redacts every match with a fragment: 8 consecutive letters
+//! of a secret.
 
 use std::collections::HashSet;
 
 pub(super) const MARK: &str = "<sealed>";
-/// Letters and digits of a fragment. Only a whole value may have fewer.
+/// The length of a fragment. A shorter value of at least `LETTERS_MIN` letters is a single fragment.
 const LETTERS_MAX: usize = 8;
 const LETTERS_MIN: usize = 5;
-/// Longer values are prose, whose fragments any text has.
+/// Longer values are taken for prose, whose fragments would match harmless messages.
 const VALUE_LETTERS_MAX: usize = 256;
 const FRAGMENTS_MAX: usize = 500_000;
 
@@ -14,7 +16,7 @@ const FRAGMENTS_MAX: usize = 500_000;
 pub(super) struct Fragments(HashSet<Vec<u8>>);
 
 impl Fragments {
-    /// Returns whether the value is recognized from now on.
+    /// Adds the fragments of a secret. Returns `false` if it is too short or too long, or the set is full.
     pub(super) fn add(&mut self, value: &str) -> bool {
         let (letters, _) = letters_of(value, VALUE_LETTERS_MAX + 1);
         let fits = (LETTERS_MIN..=VALUE_LETTERS_MAX).contains(&letters.len()) && self.0.len() < FRAGMENTS_MAX;
@@ -40,7 +42,7 @@ impl Fragments {
     }
 }
 
-/// Escapes are skipped, as are the characters that they stand for.
+/// Returns the letters of a string and their byte offsets. Escapes such as `%20` are skipped, so that their digits do not count.
 fn letters_of(text: &str, count_max: usize) -> (Vec<u8>, Vec<usize>) {
     let (bytes, mut places, mut at) = (text.as_bytes(), Vec::new(), 0);
     while at < bytes.len() && places.len() < count_max {

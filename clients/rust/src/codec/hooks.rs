@@ -1,4 +1,6 @@
-//! What the client and the worker call. Without the feature, `no_codec.rs` has the same items.
+//! The interface through which the client and the worker use the payload codec. The codec encrypts ("seals") secret values with the key of
+//! a subject, such as a customer, and offloads ("stores") large ones. An envelope, a small JSON object, replaces each. The work runs in
+//! blocking threads. Without the feature `codec`, `no_codec.rs` provides the same methods, which do nothing.
 
 use std::sync::Arc;
 
@@ -16,7 +18,7 @@ use crate::contract::millrace::v1::{JournalEntry, NewEntry};
 use crate::unopened::{INHERITED, Names};
 use crate::{Client, Error};
 
-/// The broker does not cut the envelope of a log line with so many bytes.
+/// The longest log line whose envelope the broker stores in full. A truncated envelope could not be read.
 const LINE_BYTES_MAX: usize = 400;
 
 /// The codec of one job or one call, if there is one.
@@ -32,17 +34,17 @@ impl Coding {
         self.0.is_some()
     }
 
-    /// For another job or call.
+    /// The same codec with fresh state, for another job or call.
     pub(crate) fn fresh(&self) -> Self {
         self.0.as_ref().map_or_else(Self::default, |subjects| Self::of(subjects.codec.clone()))
     }
 
-    /// For a new client, whose cluster is not known yet.
+    /// A copy for a new client. It forgets the cached cluster identity, because that client may use another cluster.
     pub(crate) fn unmarked(self) -> Self {
         self.0.map_or_else(Self::default, |subjects| Self::of(Codec { owner: Arc::default(), ..subjects.codec.clone() }))
     }
 
-    /// For another job or call that writes. It marks the stores for the cluster of this client.
+    /// Like `fresh`, for a job or call that writes. It records this client's cluster and the tenant in the key and object stores.
     pub(crate) fn writing_for(&self, client: &Client, tenant_id: &str) -> Self {
         let Some(subjects) = &self.0 else { return Self::default() };
         let owner = Owner { cluster: subjects.codec.owner.cluster.clone(), client: Some(client.clone()), tenant_id: tenant_id.to_owned() };
@@ -59,7 +61,7 @@ impl Coding {
         self.encode_with(variables, keys).await
     }
 
-    /// `keys` go to the broker with the variables, in plain.
+    /// Encodes variables. `keys` are the identifiers that the broker gets unencrypted with them; one with a sealed value is refused.
     pub(crate) async fn encode_with(&self, variables: String, keys: &[&str]) -> Result<String, Error> {
         if self.subject_name().is_none() || keys.iter().all(|key| key.is_empty()) {
             return self.encode(variables).await;
@@ -105,7 +107,7 @@ impl Coding {
         self.change(variables, read).await
     }
 
-    /// Takes the sealed values that the job has opened out of a message for the broker, and seals it if the codec seals texts.
+    /// Redacts the values that the job has decrypted from a message for the broker. With `seal_texts`, it also seals the message.
     pub(crate) fn redact(&self, text: &str) -> String {
         self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.conceal(text, MESSAGE_BYTES_MAX))
     }
@@ -115,12 +117,12 @@ impl Coding {
         self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.conceal(text, LINE_BYTES_MAX))
     }
 
-    /// Only takes the sealed values out, for a text that does not go to the broker.
+    /// Only redacts, for a string that must stay readable, such as a line of the local log.
     pub(crate) fn without_secrets(&self, text: &str) -> String {
         self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.secrets().redact(text))
     }
 
-    /// Why a value does not fit its type. serde may quote a sealed value, and the text would reach the broker.
+    /// Says why a value does not fit its type, without the value: serde may quote a secret, and the message would reach the broker.
     pub(crate) fn problem(&self, error: &serde_json::Error) -> String {
         let text = error.to_string();
         if !self.is_on() || text.starts_with("missing field") {

@@ -1,4 +1,6 @@
-//! Tells the stores for whom they are written. See "Marks" in the format of the codec.
+//! Records in the payload codec's key and object stores which cluster and tenant write to them. The commands that delete data,
+//! `millrace sweep` and `millrace erase --keys`, can then refuse the store of another cluster. The record in an object store is called a
+//! mark, and that in a key store a use. See "Marks" in docs/reference/codec-format.md.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,14 +14,15 @@ use super::stores::BlockingObjects;
 use super::text::object_of;
 use crate::Client;
 
-/// Then a write asks and marks again: a restore changes the identity, and an adoption removes the mark.
+/// After this time, a write fetches the cluster's identity and marks the store again: a restore changes the identity, and
+/// `millrace sweep --adopt` removes marks.
 const KEPT: Duration = Duration::from_secs(30);
 const IDENTITY_BYTES_MAX: usize = 64;
 
 /// What is known of the cluster of one client.
 #[derive(Default)]
 pub(super) struct Cluster {
-    /// With the time at which it was asked for.
+    /// The cached identity, and when it was last requested.
     identity: Mutex<(String, Option<Instant>)>,
     is_marked: AtomicBool,
 }
@@ -33,7 +36,7 @@ pub(super) struct Owner {
 }
 
 impl Owner {
-    /// Empty with Zeebe, and without an answer.
+    /// The last known identity of the cluster. It is empty if the broker has never told one, like Zeebe.
     fn identity(&self) -> String {
         let Some(client) = &self.client else { return String::new() };
         let (identity, asked_at) = &mut *self.cluster.identity.lock().unwrap_or_else(PoisonError::into_inner);
@@ -47,7 +50,8 @@ impl Owner {
         identity.clone()
     }
 
-    /// A store whose policy allows only objects still works, and the next write tries again.
+    /// Marks the object store. A failure only warns, because a store whose access policy forbids marks must still work. The next write
+    /// tries again.
     pub(super) fn mark(&self, store: &dyn BlockingObjects) {
         let identity = self.identity();
         if identity.is_empty() || self.cluster.is_marked.load(Ordering::Relaxed) {
@@ -62,7 +66,7 @@ impl Owner {
         }
     }
 
-    /// The JSON of a use of a key.
+    /// The JSON that records who uses a key. Unknown fields are left out.
     pub(super) fn key_use(&self, subject_name: &str) -> Coded<String> {
         let identity = self.identity();
         let members = [("subjectName", subject_name), ("tenantId", &self.tenant_id), ("clusterIdentity", &identity)];
@@ -71,7 +75,7 @@ impl Owner {
     }
 }
 
-/// It becomes a part of a path.
+/// An identity becomes part of a path, so only safe characters are accepted.
 fn is_identity(text: &str) -> bool {
     text.len() <= IDENTITY_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }

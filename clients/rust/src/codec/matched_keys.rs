@@ -1,4 +1,6 @@
-//! Keeps sealed values out of the texts that the broker must match. See "Keys" in the format of the codec.
+//! Keeps encrypted ("sealed") values from leaking through identifiers. The broker must match ids, correlation keys, tags, error codes and
+//! message names ("keys" below), so the payload codec cannot encrypt them. This module checks instead that they contain no sealed value,
+//! comparing only letters and digits in lower case. See "Keys" in docs/reference/codec-format.md.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +14,7 @@ const VALUE_LENGTH_MAX: usize = 256;
 /// A key could contain a shorter value by chance, so that one counts only as the whole key.
 const PART_LENGTH_MIN: usize = 8;
 
-/// The names of sealed values, by the form in which keys are compared with them.
+/// Maps the normalized form of each sealed value to the name of its variable, for error messages.
 #[derive(Default)]
 pub(super) struct ValueNames(BTreeMap<String, String>);
 
@@ -35,7 +37,7 @@ fn folded(text: &str) -> String {
     text.to_lowercase().chars().filter(|one| one.is_alphanumeric()).collect()
 }
 
-/// Notes the values in a JSON text that will be sealed.
+/// Registers as secrets those values of a JSON document that the codec is going to seal.
 pub(super) fn note_sealed(subjects: &Subjects, json: &str, name: &str, depth: usize) {
     if subjects.is_sealed(name) {
         return subjects.secrets().add(json, name, depth);
@@ -47,7 +49,8 @@ pub(super) fn note_sealed(subjects: &Subjects, json: &str, name: &str, depth: us
     }
 }
 
-/// Fails for a certain match if it `refuses`, and warns of any other.
+/// Fails if a key contains a sealed value and `refuses` is set. Otherwise such a key, or one that only seems to contain a secret, causes a
+/// warning.
 pub(super) fn check(subjects: &Subjects, keys: &[impl AsRef<str>], refuses: bool) -> Coded<()> {
     let secrets = subjects.secrets();
     for key in keys.iter().map(AsRef::as_ref) {

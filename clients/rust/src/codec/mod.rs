@@ -1,5 +1,6 @@
-//! Moves large variables to an object store, and encrypts named ones with a key for each subject. All SDKs of Millrace share the
-//! format. It needs the feature `codec`.
+//! Moves large variables to an object store, and encrypts ("seals") named ones with a key for each subject, such as a customer. The broker
+//! sees only an envelope, a small JSON object, in place of each such value. All SDKs of Millrace share the format. It needs the feature
+//! `codec`.
 //!
 //! ```
 //! use millrace::codec::{Codec, FolderKeys, FolderStore};
@@ -8,7 +9,7 @@
 //! let settings = millrace::Client::builder().codec(codec);
 //! ```
 
-/// Tells once in a process of what the codec cannot protect, and does not refuse.
+/// Logs a warning once per process, about data that the codec cannot protect but does not refuse.
 macro_rules! warn_once {
     ($($event:tt)+) => {{
         static WARNING: std::sync::Once = std::sync::Once::new();

@@ -1,4 +1,8 @@
-//! Opens the envelopes in one set of values. See "Reading" in the format of the codec.
+//! The reading half of the payload codec. It replaces each envelope, the JSON object that stands in for an encrypted ("sealed"), offloaded
+//! or binary value, with that value.
+//!
+//! It also records the subject (the owner of the key, such as a customer) and the plain content of each sealed value. The job needs these
+//! to seal the value again, and to redact it from errors and logs. See "Reading" in docs/reference/codec-format.md.
 
 use super::contents::Contents;
 use super::envelope::{BYTES, Fields, MEMBER, unescaped};
@@ -11,7 +15,7 @@ use crate::unopened::INHERITED;
 enum Mode {
     Open,
     InPayload,
-    /// Nobody reads the value, but its subjects count.
+    /// The handler does not read this value, so its envelopes stay closed, and only their subjects are recorded.
     Notice,
 }
 
@@ -25,7 +29,8 @@ impl<'a> Reader<'a> {
         Self { subjects, contents: Contents::new(&subjects.codec) }
     }
 
-    /// Notes the subject variable of a job, and returns the variables without it if it is hidden.
+    /// Records the job's subject from the variable that holds its id. With `hides_subject`, that variable was fetched only for the codec,
+    /// and is removed from the returned variables.
     pub(super) fn of_job(&mut self, text: String, hides_subject: bool) -> Coded<String> {
         let (Parts::Members(members), Some(name)) = (parts_of(&text, 0)?, &self.subjects.codec.subject_name) else { return Ok(text) };
         if let Some(value) = members.get(Some(name)).filter(|value| *value != r#""""#) {

@@ -1,4 +1,5 @@
-//! Keeps the values that a job has opened out of its texts. See "Texts" in the format of the codec.
+//! Collects the values that the payload codec has decrypted for one job ("sealed" values), and redacts them from the job's errors, logs and
+//! step names. It also finds them truncated, escaped or in Base64. See "Texts" in docs/reference/codec-format.md.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -13,29 +14,29 @@ use super::text::{Parts, parts_of};
 
 /// Shorter values would match by chance.
 const LENGTH_MIN: usize = 4;
-/// The result of a step has no name that says it is secret, and often has common words.
+/// The minimum for a step's result is higher: all of it is sealed, including common words.
 const RESULT_LENGTH_MIN: usize = 8;
-/// So many characters at its beginning give a value away that was cut.
+/// A prefix of this length is redacted too, because a message may quote a truncated value.
 const HEAD_LENGTH: usize = 16;
-/// Of a value that is recognized in Base64.
+/// Values of these sizes are also recognized in Base64.
 const BASE64_BYTES: RangeInclusive<usize> = 5..=256;
 
 #[derive(Default)]
 pub(super) struct Secrets {
     longest_first: BTreeSet<(Reverse<usize>, String)>,
     fragments: Fragments,
-    /// The values that keep a name out of the journal, although they have no fragments.
+    /// Secrets that `are_in` must look for in full, because `fragments` lacks them.
     whole: BTreeSet<String>,
     pub(super) for_keys: ValueNames,
 }
 
 impl Secrets {
-    /// Whether a name or a key seems to have a sealed value.
+    /// Whether a step name or another identifier seems to contain a sealed value.
     pub(super) fn are_in(&self, name: &str) -> bool {
         self.fragments.redact(name) != name || self.whole.iter().any(|value| name.contains(value))
     }
 
-    /// Takes the JSON text of a sealed value. One without a name is the result of a step.
+    /// Collects the strings and numbers in the JSON of a sealed value. An empty name means the result of a step.
     pub(super) fn add(&mut self, json: &str, name: &str, depth: usize) {
         match parts_of(json, depth) {
             Ok(Parts::Items(items)) => items.into_iter().for_each(|item| self.add(item, name, depth + 1)),
@@ -56,7 +57,8 @@ impl Secrets {
     }
 
     fn add_personal(&mut self, text: String) {
-        // For each place in a group of bytes, these are the characters that only the value decides.
+        // Base64 encodes groups of 3 bytes, so a value within other data has one of three forms. Each form omits the characters at its ends
+        // that also depend on the neighbouring bytes.
         for shift in (0..3_usize).filter(|_| BASE64_BYTES.contains(&text.len())) {
             let shifted = " ".repeat(shift) + &text;
             for alphabet in [BASE64_STANDARD, BASE64_URL_SAFE] {

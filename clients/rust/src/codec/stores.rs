@@ -1,4 +1,5 @@
-//! Where a codec keeps objects and keys.
+//! The traits of the payload codec's two stores: one for large values, and one for encryption keys. Each key belongs to a subject, such as
+//! a customer, so deleting a subject's keys makes its data unreadable.
 
 use std::any::Any;
 use std::fmt;
@@ -7,7 +8,7 @@ use super::error::{CodecError, CodecFailure, Coded};
 use super::threads::wait_for;
 use super::{Codec, FolderKeys};
 
-/// Any error but a [`CodecError`] counts as a failure that may pass.
+/// The error of a store. Any error but a [`CodecError`] counts as transient.
 pub type StoreError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Keeps large values. An id has 32 hexadecimal digits, and is never used twice. Limit the time of each call.
@@ -18,8 +19,9 @@ pub trait ObjectStore: Send + Sync + 'static {
     /// `None` if there is no such object.
     fn get(&self, id: &str) -> impl Future<Output = Result<Option<Vec<u8>>, StoreError>> + Send;
 
-    /// Creates the empty object `.cluster-<identity>`, so that `millrace sweep` refuses other clusters. It is called repeatedly, and its
-    /// failure fails no write. Default: no mark.
+    /// Records that a cluster uses this store, by creating the empty object `.cluster-<identity>`. `millrace sweep`, which deletes
+    /// unreferenced objects, then refuses to run for another cluster. It is called repeatedly, and its failure fails no write. Default: no
+    /// mark.
     fn mark_cluster(&self, _identity: &str) -> impl Future<Output = Result<(), StoreError>> + Send {
         async { Ok(()) }
     }
@@ -55,7 +57,7 @@ pub trait KeyStore: Send + Sync + 'static {
     fn delete(&self, subject: &str) -> impl Future<Output = Result<usize, StoreError>> + Send;
 }
 
-/// The codec works in a blocking thread, because a large value takes long to encrypt.
+/// A blocking view of an object store. The codec works in a blocking thread, because a large value takes long to encrypt.
 pub(super) trait BlockingObjects: Send + Sync {
     fn store(&self, id: &str, content: Vec<u8>) -> Coded<()>;
     fn load(&self, id: &str) -> Coded<Option<Vec<u8>>>;

@@ -1,4 +1,5 @@
-//! Which names are sealed, and for whom. See "The subject" in the format of the codec.
+//! Decides which members the payload codec encrypts ("seals"), and with whose key. A subject is the owner of a key, such as a customer, and
+//! the subject variable holds its id. See "The subject" in docs/reference/codec-format.md.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, MutexGuard, OnceLock};
@@ -13,7 +14,8 @@ use super::secrets::Secrets;
 use super::stores::Key;
 use super::text::{Members, Parts, parts_of};
 
-/// Remembers what one job came with. Outside of a job it stays empty.
+/// The codec's state for one job or call. It remembers the names and subjects of the sealed values that have arrived, so that a value which
+/// a mapping has renamed is not sent back in plain text.
 pub(super) struct Subjects {
     pub(super) codec: Codec,
     /// The JSON text of the job's subject variable.
@@ -21,7 +23,7 @@ pub(super) struct Subjects {
     arrived: Mutex<Arrived>,
     secrets: Mutex<Secrets>,
     aliases: Mutex<Aliases>,
-    /// The subject and the key of sealed texts.
+    /// With the option `seal_texts`: the subject and the key that seal the job's errors and log lines.
     of_texts: OnceLock<(String, Key)>,
 }
 
@@ -56,7 +58,8 @@ impl Subjects {
         self.aliases.lock().expect("no call panics here")
     }
 
-    /// Follows the reading of the job. It takes the subject of the caller, and fetches the key for which a log line cannot wait.
+    /// Call it after reading the job's variables. A job without a subject or sealed values inherits its caller's subject. With
+    /// `seal_texts`, the key is fetched now, because logging must not wait for the key store.
     pub(super) fn begin_job(&self, variables: &str) -> Coded<()> {
         let may_inherit = self.codec.keys.is_some() && self.lock().first.is_none();
         if may_inherit
@@ -74,7 +77,7 @@ impl Subjects {
         Ok(())
     }
 
-    /// Redacts a text. If the codec seals texts, it also cuts and seals it. It asks no store.
+    /// Redacts secrets from a message. With `seal_texts`, it also truncates and seals it. It calls no store.
     pub(super) fn conceal(&self, text: &str, bytes_max: usize) -> String {
         let mut rest = self.secrets().redact(text);
         if !self.codec.seals_texts && !rest.is_empty() && !self.secrets().is_empty() {
@@ -86,7 +89,8 @@ impl Subjects {
         contents.write(BYTES, rest.into_bytes(), Some(subject.clone()), false).unwrap_or_else(|_| MARK.to_owned())
     }
 
-    /// The subject of a pass of a multi-instance activity, which also sees all others: the only one that its variables name at their top.
+    /// Finds the subject of one iteration of a multi-instance activity, which also sees the list with all other subjects. Lists are
+    /// therefore ignored. `None` unless the variables that are objects name exactly one subject.
     pub(super) fn of_pass(&self, variables: &Members<'_>) -> Option<String> {
         variables.get(Some("loopCounter"))?;
         let named = |text: &str| match parts_of(text, 1).ok()? {
@@ -98,7 +102,7 @@ impl Subjects {
         subjects.next().filter(|first| subjects.all(|other| other == *first))
     }
 
-    /// Notes a sealed value of the job. One without a name is the result of a step.
+    /// Records that a sealed value has arrived. An empty name means the result of a step.
     pub(super) fn arrived(&self, name: &str, subject: &str) {
         let mut arrived = self.lock();
         arrived.by_name.entry(name.to_lowercase()).or_default().insert(subject.to_owned());
@@ -114,7 +118,8 @@ impl Subjects {
         !matches!(self.of(name, None), Ok(None))
     }
 
-    /// The subject of a member, or `None` if it is not sealed. `nearest` is the subject variable beside or around it.
+    /// The subject of a member, or `None` if it is not sealed. `nearest` is the value of the subject variable in the same or the closest
+    /// enclosing object.
     pub(super) fn of(&self, name: &str, nearest: Option<&str>) -> Coded<Option<String>> {
         let arrived = self.lock();
         let folded = name.to_lowercase();
@@ -131,13 +136,14 @@ impl Subjects {
         }
     }
 
-    /// The subject of a result, or else the job's, if the job has any. Of several, any is better than none.
+    /// The subject that seals a step's result: the one that the result names, or else the job's. `None` if the job has none. A job with
+    /// several subjects uses the first, which is safer than not sealing.
     pub(super) fn of_step(&self, result: &str) -> Coded<Option<String>> {
         let of_job = self.of_job.get().map_or_else(|| Ok(self.lock().first.clone()), |value| self.text_of(value).map(Some))?;
         Ok(of_job.map(|of_job| self.named_by(result).unwrap_or(of_job)))
     }
 
-    /// The subject that a call passes on: the job's, unless it has several or an invalid one.
+    /// The subject that a called job inherits: this job's, unless it has several or an invalid one.
     pub(super) fn of_calls(&self) -> Option<String> {
         self.of_step("").ok()?.filter(|_| self.of_job.get().is_some() || !self.lock().has_several)
     }

@@ -1,4 +1,4 @@
-//! Takes JSON apart one level at a time, and joins it again. Each value keeps its text, and so its digits.
+//! Splits JSON one level at a time for the payload codec, and joins it again. Values stay raw JSON, so that no number loses digits.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 use super::error::{CodecError, Coded};
 
-/// serde_json reads no deeper value either.
+/// The deepest nesting, which is also the limit of `serde_json`.
 const DEPTH_MAX: usize = 128;
 
 pub(super) enum Parts<'a> {
@@ -17,7 +17,7 @@ pub(super) enum Parts<'a> {
     Leaf,
 }
 
-/// In the order of the text.
+/// The names and raw values of an object, in document order.
 pub(super) struct Members<'a>(pub(super) Vec<(String, &'a str)>);
 
 impl<'a> Members<'a> {

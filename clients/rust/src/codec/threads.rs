@@ -1,4 +1,5 @@
-//! Runs the work of codecs in the SDK's own blocking threads.
+//! Runs the payload codec's work (encryption and calls to its key and object stores) in the SDK's own blocking threads, which the
+//! application's handlers cannot fill.
 
 use std::cell::RefCell;
 
@@ -25,7 +26,8 @@ pub(super) async fn in_pool<T: Send + 'static>(work: impl FnOnce() -> T + Send +
     POOL.spawn_blocking(in_thread).await
 }
 
-/// Waits for a store within [`in_pool`]. `None` if the caller has left, so that a store that hangs keeps no thread.
+/// Blocks on a store's answer, inside [`in_pool`]. Returns `None` once the caller's future is dropped, so that a store that hangs does not
+/// occupy the thread for ever.
 pub(super) fn wait_for<T>(answer: impl Future<Output = T>) -> Option<T> {
     Handle::current().block_on(UNWANTED.with_borrow(Clone::clone).run_until_cancelled(answer))
 }

@@ -1,4 +1,6 @@
-//! Seals and stores one set of values. See "Writing" in the format of the codec.
+//! The writing half of the payload codec. It encrypts ("seals") the members that have a secret name, and offloads ("stores") values above a
+//! size threshold to the object store. An envelope, a small JSON object, replaces each such value. A value is sealed with the key of its
+//! subject, such as a customer, whose id is in the subject variable. See "Writing" in docs/reference/codec-format.md.
 
 use super::contents::Contents;
 use super::envelope::{BYTES, Fields, JSON, MEMBER, escaped};
@@ -7,9 +9,9 @@ use super::subjects::Subjects;
 use super::text::{Members, Parts, list_of, object_of, parts_of};
 use crate::unopened::INHERITED;
 
-/// Each item of a longer list could not have an object of its own in reasonable time.
+/// A longer list is stored as one object, because an object per item would take too long.
 const STORED_ITEMS_MAX: usize = 1_000;
-/// Items are large if so many of them exceed the threshold.
+/// A list has large items if this many items of average size exceed the threshold.
 const LARGE_ITEMS: usize = 16;
 
 pub(super) struct Writer<'a> {
@@ -20,10 +22,10 @@ pub(super) struct Writer<'a> {
 /// Where a value is.
 #[derive(Clone, Copy, Default)]
 struct Place<'t> {
-    /// The subject variable beside or around it.
+    /// The value of the subject variable in the same or the closest enclosing object.
     nearest: Option<&'t str>,
     depth: usize,
-    /// It is stored if so many of it exceed the threshold. With 0 it never is.
+    /// The value is stored if it exceeds the threshold divided by this: 1 for a variable, or the length of its list. 0 means never.
     share: usize,
 }
 
@@ -39,7 +41,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// The variables of a call, with the subject that it inherits.
+    /// Writes the input of a called job or process. It inherits this job's subject, unless the input names its own.
     pub(super) fn call(&mut self, text: &str) -> Coded<String> {
         let written = self.variables(if text.is_empty() { "{}" } else { text })?;
         let subject = self.subjects.of_calls().filter(|_| self.subjects.named_by(text).is_none());
@@ -48,7 +50,7 @@ impl<'a> Writer<'a> {
         object_of(members.0.into_iter().map(|(name, value)| (name, value.to_owned())).chain([inherited]).map(Ok))
     }
 
-    /// A result has no name that could say whether it is secret, so it is sealed as a whole.
+    /// A step's result has no name that could mark it as secret, so all of it is sealed if the job has a subject.
     pub(super) fn step_result(&mut self, text: &str) -> Coded<String> {
         if text.is_empty() || text == "null" {
             return Ok(text.to_owned());
@@ -82,7 +84,7 @@ impl<'a> Writer<'a> {
             Parts::Items(items) => {
                 let sealed = list_of(items.iter().map(|item| self.value(item, None, inner)))?;
                 let is_large = sealed.len() > inline_max && sealed.len() * LARGE_ITEMS > inline_max.saturating_mul(items.len());
-                // A multi-instance activity can run over a variable that stays a list.
+                // Stored item by item, so that the broker still sees a list, over which a multi-instance activity can iterate.
                 if is_large && subject.is_none() && place.depth == 1 && items.len() <= STORED_ITEMS_MAX {
                     let share = |item: &str| if item == "null" { 0 } else { items.len() };
                     return list_of(items.iter().map(|item| self.value(item, None, Place { share: share(item), ..inner })));

@@ -1,4 +1,5 @@
-//! What the workers of this program are doing, by which a test broker tells busy handlers from blocked ones.
+//! Tells the test broker what the workers in this process are doing. It compares snapshots to tell busy handlers, for which it waits before
+//! it moves its clock, from handlers that the test blocks.
 
 use std::sync::{Arc, Mutex, Weak};
 
@@ -8,10 +9,10 @@ use super::session::Session;
 
 static SESSIONS: Mutex<Vec<Weak<Session>>> = Mutex::new(Vec::new());
 
-/// It changes whenever a worker begins or ends a job or a step.
+/// A snapshot. It changes whenever a worker begins or ends a job or a step.
 #[derive(Default, PartialEq)]
 pub(crate) struct Activity {
-    /// Those that are not paused.
+    /// The job types that are not paused.
     pub(crate) job_types: Vec<String>,
     pub(crate) held: usize,
     /// A worker connects, or writes an outcome or a journal.
@@ -27,7 +28,7 @@ impl Activity {
         sessions.push(Arc::downgrade(session));
     }
 
-    /// That of the running workers of the broker with this port, whatever they call its host.
+    /// Takes a snapshot of the running workers that use the broker at this port, whatever they call its host.
     pub(crate) fn at(port: &str) -> Self {
         let sessions: Vec<_> = SESSIONS.lock().expect("no call panics here").iter().filter_map(Weak::upgrade).collect();
         let mut activity = Self::default();

@@ -1,4 +1,6 @@
-//! One call of a handler, inside the interceptors. The rules are those of the worker protocol, "Attempts".
+//! One attempt: a call of the handler inside the interceptors, with its timeout. An interceptor that retries makes several. The `Signal`
+//! tells a handler's code to stop, and the `Claim` links the job to the worker that holds it. See "Attempts" in
+//! docs/reference/worker-protocol.md.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
@@ -35,7 +37,7 @@ impl Future for Contained {
 
 impl Drop for Contained {
     fn drop(&mut self) {
-        // The panic hook has printed it, and the attempt has its end already.
+        // A panic can be ignored here: the panic hook has printed it, and the attempt's outcome is decided already.
         let _ = catch_unwind(AssertUnwindSafe(|| self.0 = None));
     }
 }
@@ -45,7 +47,7 @@ fn is_failure(result: &Result<String, JobError>) -> bool {
     result.as_ref().is_err_and(|error| error.bpmn_code().is_none())
 }
 
-/// Tells the worker when a handler exceeds its timeout, for as long as this exists.
+/// While this exists, the worker knows the attempt's deadline, and can enforce it even if the handler blocks its thread.
 struct Watched<'a>(&'a Claim);
 
 impl<'a> Watched<'a> {
@@ -133,7 +135,8 @@ pub(super) async fn attempt(handler: Handler, mut job: Job<String>, limit: Optio
     }
 }
 
-/// Waits for what a handler has left running at its timeout, so that the next attempt does not run beside it.
+/// After a timeout, waits for code that still holds a clone of the signal, such as a blocking task, so that the next attempt does not run
+/// beside it. Code that outlasts the grace period is abandoned.
 async fn await_end(claim: Option<&Arc<Claim>>, clones: WeakSignal) {
     if clones.dropped_within(STOP_GRACE).await {
         return;
@@ -148,8 +151,8 @@ async fn await_end(claim: Option<&Arc<Claim>>, clones: WeakSignal) {
     }
 }
 
-/// The worker drops the interceptors while this yields, so they count no failure. Only a task that one of them has
-/// spawned gets the error.
+/// The error for a job that was told to stop. It yields first, which lets the worker drop the interceptors, so that they do not count it as
+/// a failure. Only a task that an interceptor has spawned gets the error.
 async fn stopped(reason: StopReason) -> JobError {
     tokio::task::yield_now().await;
     JobError::failure(format!("expected to have the job, but its attempt has ended: {reason:?}"))

@@ -1,4 +1,5 @@
-//! Asks for no jobs of a type while its handler keeps failing, so that they keep their attempts.
+//! The settings and states of a circuit breaker. The worker fetches no jobs of a type while its handler keeps failing, so that the jobs
+//! keep their attempts.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -58,7 +59,7 @@ pub(super) enum Circuit {
     Open,
     /// The next job is the trial.
     HalfOpen,
-    /// The job with this key is.
+    /// The job with this key is running as the trial.
     Trying(i64),
 }
 

@@ -1,31 +1,36 @@
-//! Tells bad jobs from a broken service, by the rule of docs/reference/circuit-breaker.md.
+//! Tells bad jobs from a broken service, for the circuit breaker of one job type. A job that has failed before may itself be the cause, so
+//! only first failures count, and fresh jobs are preferred as the trial that may close the circuit.
+//!
+//! A worker cannot look into the broker's queue. To see the jobs further back, it postpones those in front: it gives them back with a
+//! delay. A "search" for the trial has two "passes". The first postpones and compares jobs, and the second takes the best one when it
+//! returns. Every third search is "deep": it also postpones fresh jobs, to find the newest. See docs/reference/circuit-breaker.md.
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Failed jobs, for brokers that count no attempts. One more, and all are forgotten.
+/// Failures are remembered for brokers that count no attempts. A full map is cleared.
 const REMEMBERED_JOBS_MAX: usize = 10_000;
-/// Jobs without a failure that a search postpones. The next one is the trial.
+/// The most fresh jobs that a deep search postpones. The next one becomes the trial.
 const SKIPPED_JOBS_MAX: u64 = 500;
-/// One trial in so many is the newest job, because bad ones may fill the head of the queue.
+/// Every third search is deep, because bad jobs may fill the head of the queue.
 const DEEP_TRIAL_INTERVAL: u64 = 3;
 const PASS_MIN: Duration = Duration::from_secs(1);
-/// A deep pass takes so many times the reach, up to so many short passes.
+/// A deep pass lasts this multiple of `reach`, up to `STRETCH_MAX` ordinary passes.
 const REACH_FACTOR: u32 = 4;
 const STRETCH_MAX: u32 = 10;
-/// Failures in a row after which retries yield to other jobs.
+/// After this many failures in a row, retries are postponed so that other jobs get a turn.
 const STREAK_MIN: u64 = 3;
-/// A key without its partition rises with each new job of that partition.
+/// Removes the partition from a job key. The remaining serial number is higher for newer jobs.
 const SERIAL_MASK: i64 = (1 << 51) - 1;
 
-/// Its first pass postpones jobs to compare them. The second takes the best when it returns.
+/// A search for the trial, with what its first pass has found.
 struct Search {
     began_at: Instant,
     pass: Duration,
     fewest: u32,
-    /// The jobs with the fewest failures, and their highest serial number.
+    /// How many jobs have the `fewest` failures. `newest` is the highest serial number among them.
     found: u64,
     newest: i64,
 }
@@ -38,21 +43,23 @@ pub(super) struct CircuitTriage {
     streak: u64,
     was_trial_retry: bool,
     search: Option<Search>,
-    /// Until then, a job that has never failed restarts the search.
+    /// Until this time, trying a fresh job at once also resets the search.
     restarts_until: Option<Instant>,
-    /// The longest time that a first pass has needed for retries and known jobs.
+    /// The longest time into a first pass at which retries or previously seen jobs still arrived.
     reach: Duration,
     newest_known: i64,
-    /// Jobs that a successful trial has overtaken are excused during so many first attempts.
+    /// A successful deep trial suggests that the older jobs which it overtook are bad. For this many further first attempts, failures of
+    /// jobs with a serial number below `excused_below` do not count.
     excuses: u64,
     excused_below: i64,
-    /// A failure was counted, and no retry has yielded since.
+    /// A failure was counted, and no retry has been postponed since.
     is_yield_due: bool,
     yields_until: Option<Instant>,
 }
 
 impl CircuitTriage {
-    /// How long a closed circuit postpones a job, so that others can show an outage.
+    /// How long a closed circuit postpones a job. Retries without a backoff could otherwise crowd out the fresh jobs whose failures would
+    /// reveal an outage.
     pub(super) fn yield_delay(&mut self, open_for: Duration, key: i64, attempt: u32, now: Instant) -> Duration {
         if self.streak < STREAK_MIN || self.failures_of(key, attempt) == 0 {
             return Duration::ZERO;
@@ -75,7 +82,7 @@ impl CircuitTriage {
             }
             return Duration::ZERO;
         }
-        // A slow worker needs more time to get past the jobs that it knows.
+        // A slow worker needs more time to get past the jobs that it has seen before.
         let pass = if is_deep { (REACH_FACTOR * self.reach).clamp(short, STRETCH_MAX * short) } else { short };
         let search = self.search.get_or_insert(Search { began_at: now, pass, fewest: failures, found: 0, newest: 0 });
         let (pass, elapsed) = (search.pass, now.saturating_duration_since(search.began_at));
@@ -93,13 +100,13 @@ impl CircuitTriage {
             failures == 0 && search.found > SKIPPED_JOBS_MAX
         } else {
             let is_best = failures < search.fewest || (failures == search.fewest && (!is_deep || serial >= search.newest));
-            // After the second pass, another worker must have taken the best.
+            // If the best job has not returned in the second pass, another worker has it, so any job will do.
             is_best || elapsed >= 2 * pass
         };
         if is_trial { Duration::ZERO } else { pass }
     }
 
-    /// Notes the end of a job that is no trial. Returns whether it belongs into the window.
+    /// Records the outcome of a job that is no trial. Returns whether the circuit counts it.
     pub(super) fn record(&mut self, key: i64, attempt: u32, has_failed: bool) -> bool {
         let is_first = self.remember(key, attempt, has_failed) == 0;
         let is_excused = self.excuses > 0 && (key & SERIAL_MASK) < self.excused_below;
@@ -127,7 +134,7 @@ impl CircuitTriage {
         attempt.saturating_sub(1).max(self.failures.get(&key).copied().unwrap_or(0))
     }
 
-    /// Returns the failures of the job before this attempt.
+    /// Records an outcome, and returns how often the job had failed before this attempt.
     fn remember(&mut self, key: i64, attempt: u32, has_failed: bool) -> u32 {
         let failures = self.failures_of(key, attempt);
         self.streak = if has_failed { self.streak + 1 } else { 0 };

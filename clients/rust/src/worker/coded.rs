@@ -1,4 +1,6 @@
-//! Where the values of a job pass the codec.
+//! Passes what a job sends to the broker through the payload codec, which encrypts ("seals") secret values and offloads large ones. The
+//! codec calls a key store and an object store, so encoding can fail after the work has succeeded. A `Claim` is the worker's state of one
+//! delivered job, and entries are the records of its durable steps and other operations.
 
 use std::time::Duration;
 
@@ -18,13 +20,13 @@ use crate::contract::millrace::v1::outcome::Kind;
 const OUTAGE_MAX: Duration = Duration::from_secs(60);
 pub(super) const STORES_LATE: &str = "the stores of the codec have not answered within the timeout";
 
-/// Only the outage of a store leaves a job its retries.
+/// Converts an error of the codec. The outage of a store is an ordinary failure, which is retried; any other is permanent.
 pub(super) fn failure_of(error: &Error) -> JobError {
     if error.is_retryable() { JobError::failure(error.message().to_owned()) } else { JobError::permanent(error.message()) }
 }
 
 impl Claim {
-    /// Takes the sealed values that the job has opened out of the texts of an outcome.
+    /// Redacts the values that the job has decrypted from the error message and stack trace of an outcome.
     pub(super) fn redacted(&self, mut outcome: Kind) -> Kind {
         match &mut outcome {
             Kind::ThrowError(thrown) => thrown.message = self.coding.redact(&thrown.message),
@@ -44,8 +46,8 @@ impl Claim {
 }
 
 impl Session {
-    /// Takes the result or the BPMN error of a handler through the codec. The stores get the timeout anew, so that a slow handler does not
-    /// lose its result.
+    /// Encodes the result or the BPMN error of a handler. The stores get a full timeout of their own, so that a slow handler does not lose
+    /// its result.
     pub(super) async fn store_outcome(&self, claim: &Claim, mut outcome: Kind) -> Result<Kind, JobError> {
         let (variables, code) = match &mut outcome {
             Kind::Complete(complete) => (&mut complete.variables, ""),
@@ -58,7 +60,8 @@ impl Session {
         Ok(outcome)
     }
 
-    /// The same for entries among which are finished steps. It gives up before the timeout of the handler, whose failure would repeat them.
+    /// Encodes entries that include finished steps. It gives up shortly before the handler's timeout, because that would cause an ordinary
+    /// retry, which would run the steps again.
     pub(super) async fn store_entries(&self, claim: &Claim, entries: &mut Vec<NewEntry>, has_names: bool) -> Result<(), JobError> {
         // One at a time, because the codec remembers which names it has written.
         for entry in std::mem::take(entries) {
@@ -69,7 +72,7 @@ impl Session {
         Ok(())
     }
 
-    /// If a store fails, only the encoding is repeated: an ordinary failure of the job would repeat the work.
+    /// Retries `encode` while a store is down, and then raises an incident. An ordinary failure of the job would repeat the finished work.
     async fn store<T, Fut>(&self, claim: &Claim, subject: &str, limit: Option<Duration>, encode: impl Fn() -> Fut) -> Result<T, JobError>
     where
         Fut: Future<Output = Result<T, Error>>,
@@ -111,7 +114,7 @@ impl Session {
         }
     }
 
-    /// Ready when the attempt has ended, but before the worker goes on without it.
+    /// Resolves shortly after the attempt was stopped, early enough that the worker has not yet abandoned the handler.
     async fn until_stopped(&self, claim: &Claim) {
         loop {
             sleep(STOP_GRACE / 4).await;

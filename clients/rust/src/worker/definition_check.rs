@@ -1,4 +1,5 @@
-//! Gives a run the options of its task's job definition that its caller has left unset, and warns once of each other difference.
+//! Reconciles a run (an enqueued job) with the job definition that the worker has for its type. Options that the enqueuer left unset are
+//! taken from the definition. Where the run has another value, the run wins, and the worker warns once per option.
 
 use std::fmt::Debug;
 use std::sync::Once;
@@ -19,7 +20,7 @@ pub(super) struct DefinitionCheck {
     attempts: (Option<u32>, Once),
     on_exhausted: (Option<OnExhausted>, Once),
     queue: (Option<&'static str>, Once),
-    /// Sent with each failure.
+    /// Sent with each failure, so that the broker can adopt the options that the run lacks.
     pub(super) defined: DefinedOptions,
 }
 
@@ -30,7 +31,8 @@ impl DefinitionCheck {
         Self { attempts: (attempts, Once::new()), on_exhausted: (on_exhausted, Once::new()), queue: (queue, Once::new()), defined }
     }
 
-    /// The broker takes the options over only with the first failure. Steps and that failure must count with them before.
+    /// Fills in the unset options of a delivered job. The broker adopts them only with the first failure, but the job's steps and that
+    /// failure already depend on them.
     pub(super) fn supply(&self, job: &mut ActivatedJob) {
         let unset = job.run_unset_options();
         if let Some(attempts) = self.defined.attempts.filter(|attempts| *attempts > 0 && unset & UNSET_ATTEMPTS != 0) {
@@ -49,7 +51,7 @@ impl DefinitionCheck {
     }
 
     pub(super) fn compare(&self, job: &ActivatedJob) {
-        // The job of a process lacks the field.
+        // Only enqueued jobs have this field. The job of a BPMN task has no options to compare.
         let Some(fails) = job.run_fails_when_exhausted else { return };
         compare(job, "attempts", &self.attempts, job.run_attempts().unsigned_abs());
         compare(job, "on_exhausted", &self.on_exhausted, if fails { OnExhausted::Fail } else { OnExhausted::Incident });

@@ -1,4 +1,4 @@
-//! Tells the application of failed attempts. Only a worker with a hook keeps a copy of its jobs.
+//! Calls the application's `on_failure` hook for failed attempts. The hook gets the job, so a worker with a hook keeps a copy of each.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use super::session::{Session, State};
 use crate::contract::millrace::v1::FailOutcome;
 use crate::{Job, Signal, Worker};
 
-/// Calls that hang would pile up.
+/// Limits a call of the hook, because calls that hang would pile up.
 const HOOK_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) type FailureHook = Arc<dyn Fn(FailedAttempt) -> Pin<Box<dyn Future<Output = ()> + Send>> + Send + Sync>;
@@ -46,7 +46,7 @@ impl Session {
         if self.settings.on_failure.is_some()
             && let Some(claim) = &job.claim
         {
-            // With the job's own signal, the handler would seem to run on.
+            // The copy gets a new signal: the worker takes a handler to be running for as long as a clone of its signal exists.
             let copy = Box::new(Job { claim: None, signal: Signal::default(), ..job.clone() });
             if let Some(held) = self.lock().claimed(claim) {
                 held.for_hook = Some(copy);

@@ -1,4 +1,5 @@
-//! Whether the worker takes jobs of a type: not while that is paused, or its circuit is open.
+//! Decides whether the worker takes jobs of a type. Each type has a gate, which is shut while the application has paused the type, or while
+//! its circuit breaker is open or runs a trial job. `task` is the index of a job type, and a `Claim` is one delivered job.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -97,7 +98,8 @@ impl Session {
         }
     }
 
-    /// Returns whether the handler of a job that has passed the gate may begin. Otherwise the job is postponed.
+    /// Returns whether the job's handler may begin. If not, the circuit breaker wants to see other jobs first, and this one is given back
+    /// with a delay.
     pub(super) fn admit(self: &Arc<Self>, state: &mut State, claim: &Claim, now: Instant) -> bool {
         let Some(rules) = self.settings.circuit_breaker else { return true };
         let gate = &mut state.gates[claim.task];
@@ -106,7 +108,7 @@ impl Session {
         let backoff_ms = delay_of(&mut gate.triage, rules.open_for, claim.key, claim.attempt, now).as_millis() as i64;
         if backoff_ms > 0 {
             claim.is_postponed.store(true, Relaxed);
-            // Only a failure can name a wait. It leaves the retries as they are.
+            // Only a failure can carry a delay, so the job is reported as failed with unchanged retries.
             let fail = FailOutcome { retries: claim.retries, backoff_ms, message: GIVEN_BACK.to_owned(), ..Default::default() };
             self.report(state, claim.key, Ok(Kind::Fail(fail)));
         } else if is_trial {

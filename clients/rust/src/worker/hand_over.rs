@@ -11,7 +11,8 @@ use crate::api::rpcs;
 use crate::contract::millrace::v1::HandOverJobRequest;
 use crate::{Job, JobError, StopReason};
 
-/// One short try is enough: without it, the end of the lease only counts as one lost lease.
+/// Limits the one call that tells the broker of the hand-over. If it fails, the only harm is that an expiry of the lease counts as a lost
+/// lease, as after a crash of the worker.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl<T> Job<T> {

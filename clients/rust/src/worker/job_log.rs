@@ -1,4 +1,6 @@
-//! What people see of a running job: its progress and its log. The rules are those of the worker protocol, "Progress and logs".
+//! Sends a running job's progress and log lines to the broker, batched once a second. Lines are numbered, so that the broker can ignore a
+//! repeated call and learn how many lines were dropped. A `Claim` is the worker's state of one delivered job. See "Progress and logs" in
+//! docs/reference/worker-protocol.md.
 
 use std::collections::VecDeque;
 use std::fmt::Display;
@@ -15,10 +17,10 @@ use super::session::Session;
 use crate::api::rpcs;
 use crate::contract::millrace::v1 as wire;
 
-/// Lines that wait to be sent: all that the history keeps of a job. Older ones are dropped, and counted.
+/// The most unsent lines. Older ones are dropped and counted. The broker's history keeps no more lines of a job either.
 const LINES_MAX: usize = 1_000;
 const LINES_PER_CALL_MAX: usize = 100;
-/// One character more than the broker keeps, so that it marks the cut.
+/// One character more than the broker keeps, so that the broker marks the line as truncated.
 const TEXT_MAX: usize = 1_001;
 /// The largest number that the broker takes.
 const UNITS_MAX: u64 = (1 << 53) - 1;
@@ -26,7 +28,7 @@ const UNITS_MAX: u64 = (1 << 53) - 1;
 const WARNINGS_MAX: usize = 1_000;
 const SEND_AFTER: Duration = Duration::from_secs(1);
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long an outcome waits for the rest, and the pause after a failed call meanwhile.
+/// How long a job's outcome waits for its unsent lines. Meanwhile a failed call is retried after `REPEAT_AFTER`.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(30);
 const REPEAT_AFTER: Duration = Duration::from_millis(250);
 
@@ -69,7 +71,8 @@ impl Line {
 struct Unsent {
     progress: Option<wire::JobProgress>,
     lines: VecDeque<Line>,
-    /// How many lines precede the waiting ones, and how many of those the broker knows of. The others were dropped.
+    /// The number of the first unsent line. `confirmed` counts the lines that the broker knows of, so the difference is the number of
+    /// dropped lines that it has not been told about.
     first: u64,
     confirmed: u64,
     is_due: bool,
@@ -86,7 +89,7 @@ impl Unsent {
         self.first + self.lines.len() as u64
     }
 
-    /// Drops this progress, and the lines before number `end`.
+    /// Drops the progress unless a newer one has replaced it, and the lines before number `end`.
     fn forget(&mut self, progress: Option<&wire::JobProgress>, end: u64) {
         self.progress.take_if(|own| Some(&*own) == progress);
         self.lines.drain(..end.saturating_sub(self.first) as usize);
@@ -123,8 +126,8 @@ impl<T> Job<T> {
         }
     }
 
-    /// Writes a line to `tracing` and to the job's log at the broker, which keeps 1,000 characters of it. The worker sends
-    /// up to 1,000 lines each second, but no information that a replay of steps repeats.
+    /// Writes a line to `tracing` and to the job's log at the broker, which keeps 1,000 characters of it. The worker sends up to 1,000
+    /// lines each second. It sends no `Info` lines while the handler replays finished steps, because they were sent before.
     pub fn log(&self, level: LogLevel, message: impl Display) {
         let (job_type, job_key, message) = (&self.job_type, self.key, message.to_string());
         let sent_level = match level {
@@ -208,7 +211,7 @@ impl Claim {
         let Some(log) = self.log.get() else { return };
         loop {
             sleep(SEND_AFTER).await;
-            // What may still succeed stays for the next round.
+            // After a transient error, the lines stay queued for the next round.
             let _ = self.send_log(log).await;
             let mut unsent = log.lock();
             if unsent.is_empty() {
@@ -218,7 +221,7 @@ impl Claim {
         }
     }
 
-    /// Sends the rest, also of the output, before the job is parked, or for the last time before its outcome.
+    /// Sends all queued lines and emitted output, before the job is parked or its outcome is reported. `is_last` closes the log.
     pub(super) async fn flush_log(&self, is_last: bool) {
         self.flush_output().await;
         let Some(log) = self.log.get() else { return };
@@ -243,7 +246,8 @@ impl Claim {
         Ok(())
     }
 
-    /// Returns the number behind the lines of the call. They stay until the broker has them, which knows them by the offset.
+    /// Makes one call, and returns the number after its last line. After an outage or back pressure, the lines stay queued. The broker
+    /// recognizes repeated ones by the offset.
     async fn call_log(&self, log: &JobLog) -> Result<u64, Code> {
         let session = self.session.upgrade();
         let token = session.as_ref().and_then(|session| session.lock().claimed(self).and_then(|held| held.token.clone()));
@@ -278,7 +282,7 @@ impl Claim {
     }
 }
 
-/// Whether the outcome of the job could not be sent either.
+/// Whether a flush should wait this error out, because the job's outcome could not be sent now either.
 fn is_outage(code: Code) -> bool {
     matches!(code, Code::Unavailable | Code::DeadlineExceeded)
 }

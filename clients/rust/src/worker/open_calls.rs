@@ -1,5 +1,5 @@
-//! Ends the polls and push streams of a source that stops. A job that is sent to a cancelled call stays leased to
-//! nobody.
+//! Tracks a worker's open polls and push streams, and cancels them gently when their source of jobs stops. A job that the gateway sends to
+//! a cancelled call stays leased although no worker has it. So a call is first given time to deliver the jobs in flight.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use tokio_util::sync::CancellationToken;
 const GRACE: Duration = Duration::from_millis(100);
 /// The time for a cancellation to reach the gateway.
 const NOTICE: Duration = Duration::from_millis(50);
-/// These times pass in steps. After the process has stood still, a single timer would fire before the sockets are read.
+/// These waits are made in steps. After a pause of the process, a single timer would fire before the sockets have been read.
 const STEP: Duration = Duration::from_millis(10);
 
-/// The polls and push streams that may still bring jobs, each with the stop of its source.
+/// The polls and push streams that may still bring jobs, each as the token that stops its source.
 #[derive(Default)]
 pub(super) struct OpenCalls(watch::Sender<Vec<Arc<CancellationToken>>>);
 
@@ -36,7 +36,8 @@ impl OpenCalls {
         self.0.borrow().is_empty()
     }
 
-    /// Waits until no call is about to be cancelled. The gateway would send a job that returns sooner to that call.
+    /// Waits until no call is about to be cancelled. A job that is given back sooner could be sent to that call, and be lost until its
+    /// lease ends.
     pub(super) async fn none_stopping(&self) {
         // It cannot fail, because we have the sender.
         let _ = self.0.subscribe().wait_for(|calls| !calls.iter().any(|stop| stop.is_cancelled())).await;

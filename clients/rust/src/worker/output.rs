@@ -1,4 +1,8 @@
-//! What a handler emits. The rules are those of the worker protocol, "Output".
+//! Sends the output that a handler streams with `emit` to the broker, in order and in batches. A `Claim` is the worker's state of one
+//! delivered job.
+//!
+//! Each output has a "repetition" number. It rises when the handler is called again (an attempt) or a durable step is retried (a try), so
+//! that readers can tell that code has run again. See "Output" in docs/reference/worker-protocol.md.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
@@ -31,7 +35,7 @@ const NO_OUTPUT: &str = "expected a Millrace broker for emit, but this one store
 /// One try of a step. All its tries have the same id.
 pub(super) struct Try {
     id: String,
-    /// 0 until it emits, and then one more than that of its output.
+    /// The repetition of this try's output plus one, or 0 until it emits.
     repetition: AtomicU32,
 }
 
@@ -44,14 +48,14 @@ impl Try {
         Arc::new(Self { id: id.to_owned(), repetition: AtomicU32::new(0) })
     }
 
-    /// Its id has that of the job before the name, and a count behind it.
+    /// The name of the step, from its id `JOB_ID:NAME:OCCURRENCE`.
     fn name(&self) -> &str {
         let id = self.id.strip_suffix(":undo").unwrap_or(&self.id);
         id.split_once(':').and_then(|(_, rest)| rest.rsplit_once(':')).map_or("", |(name, _)| name)
     }
 }
 
-/// A task of its own sends it, with one call at a time.
+/// The output queue of one job. A separate task sends it, with one call at a time.
 #[derive(Default)]
 pub(super) struct Output {
     queue: Mutex<Queue>,
@@ -66,7 +70,8 @@ struct Queue {
     added: u32,
     is_sending: bool,
     failure: Option<String>,
-    /// The attempt that has last emitted. The repetitions are one more than those that are sent.
+    /// The attempt that has last emitted, identified by its signal. The fields below hold repetitions plus one: that of this attempt, the
+    /// highest so far, and the latest of each step.
     attempt: Option<(usize, WeakSignal)>,
     of_attempt: u32,
     highest: u32,
@@ -121,7 +126,7 @@ impl<T> Job<T> {
         }
     }
 
-    /// Returns the claim if the handler must wait.
+    /// Queues an output. Returns the claim if `emit` must wait for the broker: the queue is full, or no call was answered yet.
     fn queue_output(&self, name: &str, data: Result<String, String>) -> Result<Option<Arc<Claim>>, JobError> {
         let data = data.map_err(JobError::permanent)?;
         if name.is_empty() || name.chars().count() > OUTPUT_NAME_LENGTH_MAX {
@@ -141,7 +146,7 @@ impl<T> Job<T> {
         if let Some(reason) = &queue.failure {
             return Err(JobError::permanent(reason));
         }
-        // The weak signal keeps its address from another attempt.
+        // An attempt is identified by the address of its signal. The weak reference keeps that address from being reused.
         if queue.attempt.as_ref().is_none_or(|(identity, _)| *identity != self.signal.identity()) {
             queue.highest += 1;
             (queue.attempt, queue.of_attempt) = (Some((self.signal.identity(), self.signal.downgrade())), queue.highest);
@@ -192,7 +197,8 @@ impl Session {
         }
     }
 
-    /// Raises an incident: `emit` has returned for what is lost, so the job must not go on.
+    /// Raises an incident after the broker has refused a later batch. The handler believes that this output was stored, because `emit` has
+    /// returned, so the job must not go on.
     async fn stop_without_output(self: &Arc<Self>, claim: &Claim, reason: &str) {
         let Ok(Some(token)) = self.token_to_write(claim) else { return };
         let request = FailJobRequest {

@@ -1,4 +1,6 @@
-//! Checkpoints: how far the work on a job has come.
+//! Checkpoints: variables that a handler saves, so that a later attempt can resume from them. With a lease token, the broker refuses the
+//! write of a worker that has lost the job. Without one, as with Zeebe, a checkpoint is a plain update of local variables. A `Claim` is the
+//! worker's state of one delivered job.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -30,8 +32,8 @@ const ENDED: &str = "expected an attempt that is under way, but it has ended";
 /// Variables as their JSON text, so that numbers keep their digits.
 type Members = BTreeMap<String, Box<RawValue>>;
 
-/// The checkpoints of one job. A task of their own writes them, so a handler that is dropped leaves no call behind that
-/// could overtake a later one.
+/// The checkpoints of one job. A separate task writes them in order. If the handler made the calls, dropping it could leave one in flight
+/// that overwrites a later checkpoint.
 #[derive(Default)]
 pub(super) struct Checkpoints {
     queue: Mutex<Queue>,
@@ -98,7 +100,7 @@ impl<T> Job<T> {
             };
             let written = if signal.is_over() { Err(ENDED.to_owned()) } else { claim.save(text, in_step).await };
             if let Err(error) = &written {
-                // A handler may stop on `false`, so it counts as told.
+                // A handler may return early on `false`. Reading the reason marks the stop signal as seen, so such a result is ignored.
                 let reason = signal.reason();
                 warn!(code = "worker-progress-failed", r#type = job_type, job_key = key, ?reason, error, "checkpoint not written");
             }
@@ -165,7 +167,7 @@ impl Session {
                 }
                 (std::mem::take(&mut queue.waiting), std::mem::take(&mut queue.callers), queue.in_step)
             };
-            // A checkpoint keeps the output that the broker has by then.
+            // Output emitted before a checkpoint must be stored first, because a resumed attempt does not emit it again.
             claim.flush_output().await;
             let late = |_| Err(format!("expected an answer within {PROGRESS_TIMEOUT:?}, but none came"));
             let written = timeout(PROGRESS_TIMEOUT, self.write_checkpoint(&claim, &members, in_step)).await.unwrap_or_else(late);
@@ -203,7 +205,7 @@ impl Session {
         self.client.once(rpcs::SET_VARIABLES, request).await.map(drop).map_err(|error| error.to_string())
     }
 
-    /// The lease token, if the job has one. It fails when another worker may have the job, and newer checkpoints.
+    /// Returns the lease token, if the job has one. Fails when another worker may have the job, whose checkpoints must not be overwritten.
     pub(super) fn token_to_write(&self, claim: &Claim) -> Result<Option<String>, &'static str> {
         claim.check_lease();
         let mut state = self.lock();

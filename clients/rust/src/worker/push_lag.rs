@@ -1,5 +1,5 @@
-//! Notices when jobs may have waited in the buffers of a push stream for a good part of their lease. Nobody renews
-//! those leases: their tokens would be out of date, and their lost leases would become incidents.
+//! Estimates how long jobs have waited in the buffers of a push stream that the worker is not reading, so that it can cancel the stream in
+//! time. Nobody renews the leases of buffered jobs: their lease tokens would go stale, and repeatedly lost leases cause incidents.
 
 use std::time::Duration;
 
@@ -10,11 +10,12 @@ use crate::contract::gateway_protocol::ActivatedJob;
 /// A job may wait unread for a quarter of its lease. Its first renewal then still comes in time.
 const UNREAD_PARTS: u32 = 4;
 
-/// Follows one stream. An unread job is not older than the last one that was read.
+/// Follows one stream. Jobs arrive in order, so no unread job is older than the last one that was read.
 pub(super) struct PushLag {
     lease: Duration,
     opened_at: Instant,
-    /// The least distance between the arrival of a job and its deadline: that of the job that has waited least.
+    /// The smallest difference between a job's arrival and its deadline. The job that has waited least sets it, so any excess over it is
+    /// time spent in buffers.
     least_ms: i64,
     due: Option<Instant>,
 }

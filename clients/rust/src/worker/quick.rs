@@ -1,4 +1,4 @@
-//! Jobs whose handlers take no time share one task, because a task for each would be a third of their cost.
+//! Runs jobs with very fast handlers one after another in a shared Tokio task, because a task for each would be a third of their cost.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
@@ -9,12 +9,12 @@ use tokio::time::sleep;
 use super::run::{Begun, End};
 use super::session::Session;
 
-/// After a handler that took less, the next jobs of its type that arrive together run one after another.
+/// After a handler that took less than this, the next jobs of its type that arrive together share a task.
 pub(super) const QUICK: Duration = Duration::from_micros(100);
 /// How long a handler that blocks the shared task holds up the other jobs.
 const HELD_UP_MAX: Duration = Duration::from_millis(10);
 
-/// The jobs that have not begun, and the ends that are not reported.
+/// The jobs of a shared task that have not begun, and the results of finished ones that are not reported yet.
 struct Batch(Mutex<(std::vec::IntoIter<Begun>, Vec<End>)>);
 
 impl Batch {

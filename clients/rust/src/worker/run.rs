@@ -1,4 +1,6 @@
-//! The task of a job: its interceptors and its handler, until they end or are told to stop.
+//! Works on one delivered job in a Tokio task: decodes its variables, calls its interceptors and handler until they end or are told to
+//! stop, and reports the outcome. A `Claim` is the worker's state of the job, and its field `task` is the index of the job type. A seat is
+//! one of the `max` slots for running handlers.
 
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -36,11 +38,11 @@ pub(super) struct Begun {
 /// How a handler ended.
 pub(super) struct End {
     claim: Arc<Claim>,
-    /// A job that stops waits for this clone, and so for the outcome.
+    /// Held until the outcome is recorded. A job that is being stopped waits for all clones of its signal, and so for this outcome.
     signal: Signal,
     /// `None` when the handler was dropped, or never began.
     outcome: Option<Kind>,
-    /// The handler has, whatever became of its result.
+    /// The handler has returned a result or a BPMN error, even if encoding that has failed afterwards.
     has_succeeded: bool,
     took: Duration,
 }
@@ -114,7 +116,7 @@ impl Session {
                 return Some(Err(error));
             }
         };
-        // A value that does not open may be why the job fails.
+        // Copied for `on_failure` before decoding too, because decoding may be what fails.
         job.iter().for_each(|job| self.keep_for_hook(job));
         if let Some(job) = job.as_mut().filter(|_| coding.is_on()) {
             let (text, task) = (std::mem::take(&mut job.variables), &self.tasks[task]);
@@ -149,7 +151,7 @@ impl Session {
         .await
     }
 
-    /// It calls the backoff of the user, so the state must not be locked.
+    /// Converts a handler's error to an outcome. It calls the application's backoff function, so the state must not be locked.
     pub(super) fn outcome_of(&self, claim: &Claim, error: JobError) -> Kind {
         let task = &self.tasks[claim.task];
         let own = |left| {
@@ -166,7 +168,8 @@ impl Session {
         }
     }
 
-    /// Reports the outcomes of handlers that were not told to stop.
+    /// Reports the outcomes of handlers that were not told to stop. For a job that is stopping, a success that still counts is saved, and
+    /// reported when the stop ends.
     pub(super) fn on_ends(self: &Arc<Self>, ends: impl IntoIterator<Item = End>) {
         let mut state = self.lock();
         for end in ends {

@@ -1,5 +1,9 @@
-//! Keeps the running handlers within `max`. Credits do that until a handler stays: it lends its credit to another job, and may want
-//! to go on while that one runs. A seat is what the worker protocol calls a slot.
+//! Keeps the number of running handlers within `max`: each needs a seat, which the worker protocol calls a slot. Normally credits do that,
+//! because each credit lets the broker send one job.
+//!
+//! The exception is a handler that "stays": it waits in memory for a durable sleep, message or call, to avoid a later replay. It lends its
+//! credit and seat to another job, and may want to continue while that one runs. It then waits in line for a seat. `task` is the index of a
+//! job type, and a `Claim` is one delivered job.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -11,21 +15,21 @@ use tokio::time::{Instant, timeout};
 use super::held::Claim;
 use super::session::{Session, State};
 
-/// How long a handler stays in its seat if no job is in line.
-/// Its stays add up, or a loop of short ones would keep all other jobs out.
+/// How long a staying handler keeps its seat if no job is in line. Its stays add up, because a loop of short ones would otherwise keep all
+/// other jobs out.
 pub(super) const LEND_AFTER: Duration = Duration::from_millis(50);
 /// How long a job waits for a seat before it is given back.
 const SEAT_WAIT_MAX: Duration = Duration::from_secs(2);
 /// So many handlers of a job type may stay at a time, or its `max` if that is more.
 const STAYERS_MIN: usize = 16;
-/// A delivery stays, or waits for a seat, for at most one in so many parts of its time.
+/// A job may spend at most its time limit divided by this on staying, or on waiting for a seat.
 pub(super) const STAY_PARTS: u32 = 10;
 
 /// The permission of one job to run its handler.
 #[derive(Default)]
 pub(super) struct Seat {
     is_taken: bool,
-    /// From the write of a stay until the handler has a seat again.
+    /// True from the journal write that waits until the handler has a seat again.
     is_staying: bool,
     has_lent_credit: bool,
     /// How long the handler has stayed since it has got the seat.
@@ -42,14 +46,14 @@ struct Waiter {
     key: i64,
     task: usize,
     has_stayed: bool,
-    /// Its drop ends the wait.
+    /// Dropping this wakes the waiting job.
     _wake: oneshot::Sender<()>,
 }
 
 pub(super) struct Seats {
     free: usize,
     types: Vec<OfType>,
-    /// Those that have stayed come first.
+    /// The jobs that wait for a seat. Those that return from a stay come first.
     line: Vec<Waiter>,
 }
 
@@ -82,7 +86,7 @@ impl State {
         true
     }
 
-    /// Takes the credit back even if none is free, so that the next free one brings no further job.
+    /// Takes a lent credit back even if none is free, so that the next free one brings no further job.
     fn stop_lending(&mut self, task: usize, key: i64) {
         if self.held.get_mut(&key).is_some_and(|held| std::mem::take(&mut held.seat.has_lent_credit)) {
             self.credits.overdraw(task);
@@ -120,7 +124,7 @@ impl State {
 }
 
 impl Session {
-    /// Awaits the answer to a stay, and lends seat and credit if that takes long.
+    /// Awaits the journal write that the broker holds during a stay, and lends seat and credit if that takes long.
     pub(super) async fn staying<Fut: Future>(self: &Arc<Self>, claim: &Claim, write: Fut) -> Fut::Output {
         let (mut write, began_at) = (pin!(write), Instant::now());
         let stayed = self.lock().claimed(claim).map(|held| held.seat.stayed).unwrap_or_default();
@@ -147,7 +151,7 @@ impl Session {
         self.distribute(&mut state);
     }
 
-    /// Returns whether the job has got one within its part of a time limit. It ends a stay.
+    /// Waits for a seat, at most for a fraction of `limit`, and returns whether the job has got one. It ends a stay.
     pub(super) async fn take_seat(&self, claim: &Claim, limit: Duration) -> bool {
         self.take_seat_within(claim, SEAT_WAIT_MAX.min(limit / STAY_PARTS)).await
     }
@@ -165,7 +169,7 @@ impl Session {
         is_taken
     }
 
-    /// `None` if there is nothing to wait for.
+    /// Takes a seat or joins the line. `None` if there is nothing to wait for.
     fn join_line(&self, claim: &Claim) -> Option<oneshot::Receiver<()>> {
         let (state, task, key) = (&mut *self.lock(), claim.task, claim.key);
         let has_stayed = state.claimed(claim)?.seat.is_staying;

@@ -40,10 +40,10 @@ pub enum StopReason {
     HandedOver,
 }
 
-/// Tells code that cannot be dropped, such as a blocking computation, that its attempt has ended. What the handler returns
-/// after it has learnt that is ignored.
+/// Tells code that cannot be dropped, such as a blocking computation, that its attempt has ended. Once the handler has seen a reason, its
+/// result is ignored, because it may have returned early.
 ///
-/// The worker takes such code to run for as long as a clone of the signal exists, so keep none beyond the work.
+/// The worker considers the handler to be running for as long as a clone of the signal exists, so keep none beyond the work.
 #[derive(Debug, Clone, Default)]
 pub struct Signal(Arc<Shared>);
 
@@ -54,9 +54,9 @@ struct Shared {
     is_seen: AtomicBool,
     /// The interceptors have the result of the attempt.
     is_over: AtomicBool,
-    /// Whoever asks compares it with the clock, because no timer fires in a task that a handler blocks.
+    /// The deadline. Each read compares it with the clock, because no timer fires in a task that a handler blocks.
     times_out_at: Option<Instant>,
-    /// The signal of the job, in that of an attempt.
+    /// In the signal of one attempt: the signal of the whole job, which stops all its attempts.
     parent: Option<Signal>,
     /// The durable steps of an attempt, from the first one on.
     replay: OnceLock<Arc<Replay>>,
@@ -81,7 +81,7 @@ impl Signal {
         })
     }
 
-    /// The reason, for the worker itself.
+    /// Returns the reason without marking it as seen by the handler.
     pub(crate) fn peek(&self) -> Option<StopReason> {
         let shared = &*self.0;
         let reason = shared.reason.get().copied().or_else(|| shared.parent.as_ref()?.peek());
@@ -114,7 +114,8 @@ impl Signal {
         self.0.reason.get_or_init(|| first);
     }
 
-    /// Whether a result or a BPMN error counts: the handler cannot have stopped early, and the job may still take it.
+    /// Whether the handler's result or BPMN error still counts. After the end of a lease or in a shutdown, it counts only if the handler
+    /// has not seen the signal, and so cannot have returned early.
     pub(super) fn keeps_work(&self) -> bool {
         match self.peek() {
             None => true,

@@ -1,5 +1,6 @@
-//! Jobs whose handlers are told to stop, and handlers that do not. The task of a handler may be blocked, so another
-//! one ends its job.
+//! Stops handlers, and settles their jobs. A handler may block its Tokio task, so another task ends the job. A handler counts as running
+//! while any clone of its stop signal exists. One that outlasts the grace period is abandoned: the job is settled without it. A `Claim` is
+//! the worker's state of one delivered job, and a credit is its capacity for one job.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ pub(super) const STOP_GRACE: Duration = Duration::from_millis(800);
 const NAMED_JOBS_MAX: usize = 20;
 
 impl Claim {
-    /// Ends the attempt if its lease is over. After the process has stood still, a handler can be ahead of the regular check.
+    /// Ends the attempt if its lease is over. After a pause of the process, a handler can wake before the periodic check does.
     pub(super) fn check_lease(&self) {
         if let Some(session) = self.session.upgrade()
             && let Some(held) = session.lock().claimed(self)
@@ -71,7 +72,7 @@ impl Session {
         }
     }
 
-    /// Stops the jobs that the broker has taken back, and drops their deliveries that wait.
+    /// Stops the jobs that the broker has taken back, and drops any redelivery of them that waits in the worker.
     pub(super) fn revoke(self: &Arc<Self>, keys: &[i64]) {
         let mut state = self.lock();
         let state = &mut *state;
@@ -87,7 +88,7 @@ impl Session {
 
     /// Waits for a handler that was told to stop, and reports what the reason demands.
     async fn end_stopped(self: Arc<Self>, claim: Arc<Claim>, clones: WeakSignal, reason: StopReason) {
-        // A handler that is stopped from outside for its timeout has had its grace.
+        // A timeout is enforced from here only when its grace period is over already.
         let grace = if reason == StopReason::Timeout { Duration::ZERO } else { STOP_GRACE };
         if !clones.dropped_within(grace).await {
             self.abandon(&claim, reason, clones);

@@ -1,4 +1,5 @@
-//! Conversions between [`JobError`] and other errors. It cannot be an `Error` itself, because it converts from every one.
+//! Conversions between [`JobError`] and other errors. `JobError` cannot implement `Error`: its blanket `From` for every error would then
+//! conflict with the standard `From<T> for T`.
 
 use std::any::type_name;
 use std::error::Error;
@@ -9,11 +10,11 @@ use super::error::{JobError, Origin, Reason, backtrace};
 /// Sources can form a cycle.
 const CAUSES_MAX: usize = 100;
 
-/// A `JobError` on its way through code that has another type of error.
+/// Wraps a `JobError` as an `Error`, so that it can pass through code with another error type and be recovered afterwards.
 #[derive(Debug)]
 struct Carrier(Carried);
 
-/// It is the source of its carrier, because only a source can be downcast whatever the outer error borrows.
+/// Holds the `JobError` as the source of its carrier. Only a source is sure to be `'static`, which downcasting needs.
 #[derive(Debug)]
 struct Carried(JobError);
 
@@ -38,8 +39,8 @@ impl fmt::Display for Carried {
 impl Error for Carried {}
 
 impl JobError {
-    /// For `Box<dyn Error + Send + Sync>`, which `?` cannot convert: `.map_err(JobError::from_boxed)?`. If it was made of a
-    /// `JobError`, it is again permanent, a BPMN error or the failure of a step.
+    /// For `Box<dyn Error + Send + Sync>`, which `?` cannot convert: `.map_err(JobError::from_boxed)?`. If the box was made from a
+    /// `JobError`, that keeps its meaning as a permanent error, a BPMN error or the failure of a step.
     pub fn from_boxed(error: Box<dyn Error + Send + Sync>) -> Self {
         Self::caused_by(&*error, "Error")
     }
@@ -67,7 +68,7 @@ impl<E: Error> From<E> for JobError {
     }
 }
 
-// The wider bound could overlap with a conversion that a program has written, so it takes the feature.
+// This wider bound could overlap with a conversion that an application has written, so it is behind the feature.
 #[cfg(feature = "anyhow")]
 impl<'a, E: Into<Box<dyn Error + 'a>>> From<E> for JobError {
     fn from(error: E) -> Self {

@@ -1,4 +1,5 @@
-//! How a handler can fail.
+//! The error type of handlers, and its conversion to the outcome for the broker. The failure of a durable step is also recorded as an entry
+//! in the job's journal, from which a later replay of the handler gets the same error. An undo compensates a finished step.
 
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
@@ -19,7 +20,7 @@ pub(in crate::worker) const BPMN_ERROR: &str = "BpmnError";
 pub(in crate::worker) const NON_RETRYABLE: &str = "NonRetryable";
 /// The retries with which a job gets an incident, even if it would otherwise end as failed.
 pub(in crate::worker) const ALWAYS_INCIDENT: i32 = -1;
-/// A longer wait of a job or step is cut to this, which the broker takes as a sleep too.
+/// The longest backoff of a job or step. Longer ones are capped to this, which the broker also accepts for a sleep.
 pub(in crate::worker) const BACKOFF_MAX: Duration = Duration::from_secs(3_650 * 86_400);
 /// Longest type of a failure that a journal keeps, in characters.
 const TYPE_MAX: usize = 256;
@@ -34,7 +35,7 @@ pub struct JobError(pub(super) Reason);
 
 impl fmt::Debug for JobError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A replay lacks the rest of a step's error, and a handler must see the same in each run.
+        // The journal keeps only this part of a step's error, and a handler must see the same in each replay.
         let shown: &dyn fmt::Debug = if let Some(failed) = self.step_failure() { failed } else { &self.0 };
         f.debug_tuple("JobError").field(shown).finish()
     }
@@ -95,12 +96,13 @@ impl JobError {
         Self::of_type("Error", message)
     }
 
-    /// The same, with its type in a journal.
+    /// The same, with the type name under which a journal records it.
     pub(in crate::worker) fn of_type(error_type: &'static str, message: String) -> Self {
         Self(Reason::Failure { message, retries: None, backoff: None, trace: String::new(), origin: Origin::Type(error_type) })
     }
 
-    /// The code does not fit the journal. A bad deployment must end and undo nothing.
+    /// A failure that always raises an incident, as when the code does not fit the journal. A bad deployment must neither end the run nor
+    /// undo its steps.
     pub(in crate::worker) fn stopped(problem: &str) -> Self {
         let (message, origin) = (problem.to_owned(), Origin::Type(NON_RETRYABLE));
         Self(Reason::Failure { message, retries: Some(ALWAYS_INCIDENT), backoff: None, trace: String::new(), origin })
@@ -117,7 +119,7 @@ impl JobError {
         self
     }
 
-    /// Says that the failure is that of a step or call, unless the handler has put its own words before it.
+    /// Prefixes the message of an uncaught step or call failure with "The step or call", unless the handler has added its own context.
     pub(in crate::worker) fn uncaught(self) -> Self {
         let Some(failed) = self.step_failure() else { return self };
         let text = self.to_string();
@@ -131,22 +133,22 @@ impl JobError {
         Self(Reason::Failure { message, retries: Some(retries), backoff: Some(pause), trace: String::new(), origin })
     }
 
-    /// No other failure may start an undo.
+    /// Whether this failure may cause the run's steps to be undone. Only a failed step or call, or a permanent error, may.
     pub(in crate::worker) fn starts_undo(&self) -> bool {
         matches!(self.0, Reason::Failure { origin: Origin::Step(_) | Origin::Type(NON_RETRYABLE), .. })
     }
 
-    /// For code whose BPMN error nothing could catch.
+    /// Turns a BPMN error into a permanent failure, for code whose BPMN error nothing could catch.
     pub(in crate::worker) fn into_failure(self) -> Self {
         if self.bpmn_code().is_some() { Self::permanent(self) } else { self }
     }
 
-    /// Whether another replay may end otherwise.
+    /// Whether it is an ordinary failure, which another attempt may not have.
     pub(in crate::worker) fn may_pass(&self) -> bool {
         matches!(self.0, Reason::Failure { retries: None, origin: Origin::Type(_), .. })
     }
 
-    /// Whether it was made permanent on purpose, and so says nothing about the service.
+    /// Whether it was made permanent on purpose. The job is then at fault and not a service, so the circuit breaker does not count it.
     pub(in crate::worker) fn blames_job(&self) -> bool {
         matches!(self.0, Reason::Failure { retries: Some(..=0), origin: Origin::Type(_), .. })
             || self.step_failure().is_some_and(|step| step.error_type == NON_RETRYABLE)
@@ -214,7 +216,7 @@ impl JobError {
         })
     }
 
-    /// How the job ends. `retries` are those that it had.
+    /// Converts it to the outcome for the broker. `retries` are those that the job had before this attempt.
     pub(in crate::worker) fn outcome(self, retries: i32, default_backoff: impl Fn(i32) -> Duration) -> Kind {
         match self.0 {
             Reason::Bpmn { code, message, variables } => {

@@ -1,4 +1,6 @@
-//! Carries the messages of a job stream by long polls or push, for networks without bidirectional streams.
+//! Emulates the bidirectional job stream for networks that cannot carry one. It receives with long polls or one server stream ("push"), and
+//! sends with separate calls. A session id ties the calls together, and their offsets let the gateway detect a lost or repeated one. The
+//! gateway signals the regular end of the session with `OutOfRange`.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -24,9 +26,9 @@ const METHOD: &str = "ExchangeWork";
 const TRIES_MAX: u32 = 64;
 /// How much later than asked a gateway may answer.
 const LATE_MAX: Duration = Duration::from_secs(30);
-/// No message joins a call of this size, so that it stays below the 4 MB of a gateway.
+/// A call that has reached this size takes no more messages, so that it stays below a gateway's limit of 4 MB.
 const CALL_BYTES_MAX: usize = 1_000_000;
-/// The polls follow each other without a pause.
+/// Polls follow each other without a pause, so shorter ones would make a busy loop.
 const POLL_MIN: Duration = Duration::from_millis(500);
 /// A gateway lets no poll wait longer.
 const POLL_MAX: Duration = Duration::from_secs(60);
@@ -36,7 +38,7 @@ struct JobSession {
     gateway: JobSessionClient<Route>,
     id: String,
     opened: Notify,
-    /// Limited by the credits.
+    /// Needs no bound of its own, because the gateway sends only as many jobs as the worker has asked for.
     incoming: mpsc::UnboundedSender<Result<WorkResponse, Error>>,
 }
 

@@ -1,4 +1,6 @@
-//! Begins and ends the subscriptions of a job stream. Each has one request under way at a time.
+//! Begins and ends the subscriptions of a job stream, one for each job type. A subscription ends while the worker drains, or while its
+//! type's gate is shut by a pause or the circuit breaker. It has at most one request in flight. `task` is the index of a job type. A credit
+//! lets the broker send one job, and the subscriptions in a pool share their credits.
 
 use super::{Request, SUBSCRIPTIONS_MAX};
 use crate::contract::millrace::v1::{AttemptRules, DeliveryAck, PoolMembership, Subscribe, Unsubscribe};
@@ -28,7 +30,8 @@ impl Session {
             tenant_ids: self.tenant_ids(),
             fetch_variables: self.tasks[task].variables.clone(),
             lease_ms: self.lease(task).as_millis() as i64,
-            // A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
+            // Even a lone type without its own limit joins the pool, although it has nothing to share: for a pool, the broker activates the
+            // next jobs in the same commit as the outcomes.
             pool: (has_neighbours || !limited).then(|| PoolMembership { limited, ..Default::default() }),
             attempts: Some(AttemptRules { lost_leases_max: self.max_lost_leases(task), edition: Some(crate::FORMAT.into()) }),
             ..Default::default()
@@ -53,7 +56,7 @@ impl Session {
             }
             Some(Subscription::Ended) if is_draining => state.credits.reset(slot),
             Some(Subscription::Ended) if !is_shut => {
-                // The new subscription counts its batches anew.
+                // A new subscription numbers its batches of jobs from the start, so acknowledge those of the old one first.
                 if let Some(sequence) = outbox.unacknowledged.remove(&number_of(task)) {
                     outbox.control(Request::DeliveryAck(DeliveryAck { subscription: number_of(task), sequence }));
                 }
