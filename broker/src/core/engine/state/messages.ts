@@ -97,7 +97,7 @@ export class Messages {
     const [firstPaged] = this.#pagedByName.of(group, 1, fromKey);
     const end = firstPaged === undefined ? keys.length : this.#byName.placeOf(group, firstPaged);
     let at = from;
-    while (at < end && this.table.get(keys[at] as number)?.processIds.includes(bpmnProcessId) === true) at++;
+    while (at < end && this.table.get(keys[at])?.processIds.includes(bpmnProcessId) === true) at++;
     const passed = at - from > SCANNED_MAX ? at : from;
     if (passed > from) this.#remember(group, bpmnProcessId, (keys[passed - 1] as number) + 1);
     for (; at < end; at++) {
