@@ -97,7 +97,7 @@ test('a job comes with translated keys, and keeps the lease that its worker aske
   const [job] = (await jobsOf('old')) as [Job];
   expect([job.key, job.processInstanceKey, job.processDefinitionKey, job.elementInstanceKey].map(origin)).toEqual(Array(4).fill(FOREIGN));
   expect(Number(job.deadline)).toBeGreaterThan(Date.now() + 3_500_000);
-  await vi.waitFor(() => expect(calls).toContain('updateJobTimeout'), WAIT);
+  expect(calls).not.toContain('updateJobTimeout');
   await client.setVariables({ elementInstanceKey: job.elementInstanceKey, variables: { seen: true } });
   await client.failJob({ jobKey: job.key, retries: 2 });
   expect(await jobsOf('old')).toMatchObject([{ key: job.key, retries: 2, variables: { seen: true } }]);

@@ -30,7 +30,7 @@ export class ForeignBackend implements ClusterBackend {
     { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
   ) {
     const gateway = new ForeignGateway(cluster.id, cluster.channel);
-    const leases = new ForeignLeases(gateway, timers, clock);
+    const leases = new ForeignLeases(gateway, clock);
     this.foreignJobs = new ForeignPolls({ cluster, gateway, leases, timers });
     this.#parts = { gateway, leases, clock };
     this.#signs = signs;

@@ -9,13 +9,8 @@ import type { CallFailure, Channel, ChannelMethod } from '../../fleet/channel.ts
 import { type Refusal, refuse } from '../../service/requests/refusal.ts';
 import { clusterOfKey, KeyShift } from './foreign-keys.ts';
 
-/** Versions of Zeebe that lack UpdateJobTimeout. */
-const FIXED_LEASES = /^(8\.[0-3]|1\.\d+)\./;
-
 export class ForeignGateway {
   readonly id: number;
-  /** Whether the cluster can change the lease of a job. */
-  extendsLeases = true;
   readonly #channel: Channel;
   #toFleet: KeyShift;
   #toCluster: KeyShift;
@@ -38,7 +33,6 @@ export class ForeignGateway {
     const ownId = gatewayVersion.startsWith('0.') && /^\d+$/.test(clusterId) && Number(clusterId) < CLUSTERS_MAX ? Number(clusterId) : 0;
     this.#toFleet = new KeyShift(ownId, this.id);
     this.#toCluster = new KeyShift(this.id, ownId);
-    this.extendsLeases = !FIXED_LEASES.test(gatewayVersion);
     const roles = brokers.flatMap(({ partitions }) => partitions.map(({ role }) => role));
     return { isLeaderless: !roles.includes(Partition_PartitionBrokerRole.LEADER) };
   }

@@ -9,11 +9,10 @@ import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
 import type { Channel, StreamListener } from '../../fleet/channel.ts';
 import { Caller } from '../../service/authorization/caller.ts';
-import type { Refusal } from '../../service/requests/refusal.ts';
 import type { RelayedJob } from '../jobs/cluster-jobs.ts';
 import { ForeignGateway } from './foreign-gateway.ts';
 import { KeyShift } from './foreign-keys.ts';
-import { ForeignLeases, SHORT_LEASE_MS } from './foreign-leases.ts';
+import { ForeignLeases } from './foreign-leases.ts';
 import { FOREIGN_POLL_MS, ForeignPolls } from './foreign-polls.ts';
 
 const LEASE_MS = 600_000;
@@ -24,13 +23,12 @@ async function openOffer(gatewayVersion: string, caller?: Caller) {
   const scheduler = createSimScheduler(createSeededRandom(1));
   const timers = createSimTimers(scheduler);
   const seen = { polls: [] as ActivateJobsRequest[], calls: [] as object[], jobs: [] as RelayedJob[], refusals: [] as unknown[] };
-  const failures: Refusal[] = [];
   let waiting: StreamListener<unknown> | undefined;
   const channel = {
     call: async ({ path }: { path: string }, request: object) => {
       if (path.endsWith('Topology')) return { clusterId: '7', partitionsCount: 1, brokers: [], gatewayVersion };
       seen.calls.push({ method: path.split('/').at(-1), ...request });
-      return failures.shift() ?? {};
+      return {};
     },
     stream: (_method: unknown, listener: StreamListener<unknown>) => ({
       write(request: ActivateJobsRequest) {
@@ -43,7 +41,7 @@ async function openOffer(gatewayVersion: string, caller?: Caller) {
   };
   const gateway = new ForeignGateway(2, channel as unknown as Channel);
   await gateway.probe();
-  const leases = new ForeignLeases(gateway, timers, createSimClock(scheduler));
+  const leases = new ForeignLeases(gateway, createSimClock(scheduler));
   const selection = { type: 'work', worker: 'w', timeoutMs: LEASE_MS, fetchVariables: [], tenantIds: [], caller };
   new ForeignPolls({ cluster: { health: 'up' }, gateway, leases, timers })
     .open(selection, {
@@ -55,7 +53,7 @@ async function openOffer(gatewayVersion: string, caller?: Caller) {
   await scheduler.runFor(1);
   const send = (...keys: bigint[]): void =>
     waiting?.message({ jobs: keys.map((key) => ({ ...ActivatedJob.decode(Buffer.alloc(0)), key, retries: 3 })) });
-  return { ...seen, failures, send, run: (ms: number) => scheduler.runFor(ms) };
+  return { ...seen, send, run: (ms: number) => scheduler.runFor(ms) };
 }
 
 test('an idle offer is one long poll at a time', async () => {
@@ -64,32 +62,24 @@ test('an idle offer is one long poll at a time', async () => {
   expect(polls.map(({ requestTimeout }) => Number(requestTimeout))).toEqual([-1, FOREIGN_POLL_MS, FOREIGN_POLL_MS, FOREIGN_POLL_MS]);
 });
 
-test('the lease is short until the job has reached a worker, and its extension is repeated', async () => {
-  const { polls, calls, jobs, failures, send, run } = await openOffer('8.6.0');
+test('a job has its whole lease before a worker gets it, so it outlasts a crash of the proxy', async () => {
+  const { polls, calls, jobs, send, run } = await openOffer('8.6.0');
   send(jobKey);
-  await run(1_000);
-  expect([polls[0]?.timeout, calls]).toEqual([BigInt(SHORT_LEASE_MS), []]);
+  expect(polls[0]?.timeout).toBe(BigInt(LEASE_MS));
   expect(jobs.map(({ bytes }) => ActivatedJob.decode(bytes).key)).toEqual([wireKey(129, 9)]);
-  failures.push({ code: status.RESOURCE_EXHAUSTED, problem: 'back pressure' });
   jobs[0]?.confirm();
-  await run(SHORT_LEASE_MS);
-  expect(calls).toMatchObject([1_000, 1_500].map((heldMs) => ({ method: 'UpdateJobTimeout', jobKey, timeout: BigInt(LEASE_MS - heldMs) })));
+  jobs[0]?.giveBack();
+  await run(1_000);
+  expect(calls).toEqual([]);
 });
 
 test('a spare job is given back with its retries, but not one whose lease has ended', async () => {
   const { calls, jobs, send, run } = await openOffer('8.6.0');
   send(jobKey, jobKey + 1n);
-  await run(SHORT_LEASE_MS);
+  await run(LEASE_MS);
   expect(jobs.map(({ isLost }) => isLost)).toEqual([true]);
   jobs[0]?.giveBack();
   expect(calls).toMatchObject([{ method: 'FailJob', jobKey: jobKey + 1n, retries: 3 }]);
-});
-
-test('a Zeebe that cannot extend leases is asked for the whole one', async () => {
-  const { polls, calls, jobs, send } = await openOffer('8.3.4');
-  send(jobKey);
-  jobs[0]?.confirm();
-  expect([polls[0]?.timeout, jobs.length, calls]).toEqual([BigInt(LEASE_MS), 1, []]);
 });
 
 test('a caller who is limited to tenants gets no jobs, because they could not complete them', async () => {

@@ -142,12 +142,11 @@ class PollOffer implements Offer {
 
   #activate(waitMs: number, done: (jobs: number) => void): Cancel {
     const { gateway, leases } = this.#parts;
-    const timeoutMs = leases.firstMs(this.#selection.timeoutMs);
-    const request = { ...requestOf({ ...this.#selection, timeoutMs }), maxJobsToActivate: this.#credits, requestTimeout: BigInt(waitMs) };
+    const request = { ...requestOf(this.#selection), maxJobsToActivate: this.#credits, requestTimeout: BigInt(waitMs) };
     let count = 0;
     const received = (jobs: readonly ActivatedJob[]): void => {
       count += jobs.length;
-      const relayed = jobs.map((job) => leases.relay(job, timeoutMs, this.#selection.timeoutMs));
+      const relayed = jobs.map((job) => leases.relay(job, this.#selection.timeoutMs));
       for (const spare of relayed.splice(this.#credits)) spare.giveBack();
       this.#credits -= relayed.length;
       if (relayed.length > 0) this.#listener.jobs(relayed);

@@ -53,7 +53,7 @@ function openForeignFleet(giveBackMs = WRITE_MS) {
     },
   };
   const gateway = new ForeignGateway(0, channel as unknown as Channel);
-  const leases = new ForeignLeases(gateway, fleet.timers, fleet.clock);
+  const leases = new ForeignLeases(gateway, fleet.clock);
   const cluster = fleet.cluster(0);
   Object.assign(cluster, { foreignJobs: new ForeignPolls({ cluster, gateway, leases, timers: fleet.timers }) });
   fleet.changed();
