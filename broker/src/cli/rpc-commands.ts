@@ -156,7 +156,7 @@ const instanceCommands: readonly RpcCommand[] = [
 
 const DEPLOY_OPTIONS = [
   ['--all', 'if one file has changed, give all a new version, as Zeebe does'],
-  ['--allow-mistakes', 'only warn of a cell of a decision table that cannot mean what it seems to'],
+  ['--allow-mistakes', 'deploy despite a suspicious cell of a decision table, or a gateway that joins the tools of an agent'],
   ['--check', 'deploy nothing; fail if running instances need a job type, message, signal or called process that the files lack'],
   ['--retired <names...>', 'with --check: those that your programs still serve'],
 ] as const;

@@ -19,6 +19,12 @@ function hanging(onCall: () => void): Replier {
 }
 
 describe('tools', () => {
+  test.each(['parallelGateway', 'inclusiveGateway'])('cannot be deployed if their paths meet at the join of a %s', async (gateway) => {
+    const elements = `<${gateway} id="join" /><sequenceFlow id="j1" sourceRef="find" targetRef="join" />
+      <sequenceFlow id="j2" sourceRef="refund" targetRef="join" />`;
+    await expect(shop.start(agent({ model: scriptedModel([]) }), { elements })).rejects.toThrow('joins the paths of several tools');
+  });
+
   test('are described from the diagram, and the model gets their results', async () => {
     const model = scriptedModel([find, { text: 'Done', tokens: { input: 7, output: 3 } }]);
     const run = await shop.start(agent({ model, instructions: ({ processId }) => `Serve the ${processId}` }));
