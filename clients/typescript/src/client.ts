@@ -190,7 +190,7 @@ export function createClient(options: ClientOptions = {}): Client {
   const tls = options.tls ?? env.tls;
   const channel = channelOptions(options, options.keepalive ?? env.keepalive, tls);
   const connectTimeoutMs = parseDuration(options.connectTimeout ?? '3s');
-  const authenticator = createAuthenticator(options.auth ?? env.auth ?? { kind: 'none' }, options.fetch ?? globalThis.fetch, tls);
+  const authenticator = createAuthenticator(options.auth ?? env.auth ?? { kind: 'none' }, options.fetch ?? createFetch({ tls: true }), tls);
   const deadlineMs = parseDuration(options.deadline ?? env.deadline ?? '10s');
   const gateways = addresses.map(parseAddress).map(({ target, secure }) => {
     const encrypted = encryption(secure, options.tls, tls);

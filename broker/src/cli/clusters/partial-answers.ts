@@ -11,10 +11,11 @@ const CAUSES: Readonly<Record<string, string>> = {
 export function partialFetch(): typeof fetch {
   const told = new Set<string>();
   const send = createFetch();
+  const sendForm = createFetch({ tls: true });
   return async (url, init) => {
     const headers = new Headers(init?.headers);
     // A form is an OAuth token request. It must not use the gateway's TLS server name or the client's certificate.
-    if (headers.get('content-type')?.startsWith('application/x-www-form-urlencoded')) return fetch(url, init);
+    if (headers.get('content-type')?.startsWith('application/x-www-form-urlencoded')) return sendForm(url, init);
     headers.set('millrace-partial', 'true');
     const response = await send(url, { ...init, headers });
     for (const missing of response.headers.get('millrace-missing-clusters')?.split(',') ?? []) {

@@ -1,10 +1,10 @@
 /** One HTTP request to a token endpoint, which may have a certificate of a private authority. */
 
 import type { IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import { Agent, request as httpsRequest } from 'node:https';
 import { timerMs } from '../calls/cancellation.ts';
 import { pem } from '../connection/tls.ts';
-import { isUntrusted } from '../connection/tls-fetch.ts';
+import { isUntrusted, proxyEnv } from '../connection/tls-fetch.ts';
 import { MillraceError, messageOf } from '../errors/errors.ts';
 
 export interface TokenRequest {
@@ -55,7 +55,7 @@ function causeOf(error: unknown): { readonly message?: string } {
 }
 
 async function postTrusting({ url, headers, body, ca }: TokenRequest, signal: AbortSignal): Promise<TokenResponse> {
-  const options = { method: 'POST', headers, signal, agent: false, ca: pem('auth.ca', ca) ?? [] };
+  const options = { method: 'POST', headers, signal, agent: new Agent({ ca: pem('auth.ca', ca) ?? [], proxyEnv: proxyEnv() }) };
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
     httpsRequest(url, options, resolve).on('error', reject).end(body),
   );

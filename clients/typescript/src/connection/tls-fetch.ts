@@ -1,6 +1,6 @@
-/** HTTP requests with the TLS settings of a client. Node's own `fetch` takes no certificates. */
+/** HTTP requests with the TLS settings of a client and the proxy of the environment. Node's own `fetch` uses neither. */
 
-import type { IncomingMessage } from 'node:http';
+import { Agent as HttpAgent, request as httpRequest, type IncomingMessage, type ProxyEnv } from 'node:http';
 import { Agent, type AgentOptions, request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import { buffer } from 'node:stream/consumers';
@@ -18,17 +18,17 @@ const IDLE_MS_MAX = 4_000;
  * Returns the `fetch` with which a client of these options calls the REST API. Wrap it in the option `fetch` to keep the TLS settings.
  * For `https` addresses it uses `tls`, or else the certificates that the environment names; it then reads the whole response, and
  * follows no redirect. If these settings give no connection, it uses the global `fetch`, because the REST API may be behind an
- * ingress with a public certificate. It rejects as `fetch` does.
+ * ingress with a public certificate. It honors `http_proxy`, `https_proxy` and `no_proxy`, and rejects as `fetch` does.
  *
  * @example
  * const send = createFetch({ tls });
  * createClient({ tls, fetch: (url, init) => traced(() => send(url, init)) });
  */
 export function createFetch(options: Pick<ClientOptions, 'tls' | 'env' | 'connectTimeout'> = {}): typeof globalThis.fetch {
-  const { fetch } = globalThis;
   const tls = options.tls ?? certificatesFrom(options.env ?? process.env);
-  if (typeof tls !== 'object') return fetch;
   const connectMs = parseDuration(options.connectTimeout ?? '3s');
+  const fetch = proxiedFetch(connectMs);
+  if (typeof tls !== 'object') return fetch;
   let agent: (() => Agent) | undefined;
   /** An origin that only the global `fetch` could reach, and for which it is used directly until it fails. */
   let publicOrigin: string | undefined;
@@ -60,9 +60,36 @@ export function isUntrusted(error: unknown): boolean {
   return /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED|CERT_SIGNATURE/.test(code);
 }
 
+/** The proxy variables, if any names a proxy. Like gRPC, it reads only lower-case names, so that both take the same route. */
+export function proxyEnv(): ProxyEnv | undefined {
+  const { http_proxy, https_proxy, no_proxy, no_grpc_proxy } = process.env;
+  if (!http_proxy && !https_proxy) return undefined;
+  return { http_proxy, https_proxy, no_proxy: [no_proxy, no_grpc_proxy].filter(Boolean).join(',') };
+}
+
+/** The global `fetch`, unless the environment names a proxy. */
+function proxiedFetch(connectMs: number): typeof globalThis.fetch {
+  const settings = { keepAlive: true, timeout: IDLE_MS_MAX, proxyEnv: proxyEnv() };
+  if (settings.proxyEnv === undefined) return globalThis.fetch;
+  const agents: { http?: HttpAgent; https?: Agent } = {};
+  return async (input, init) => {
+    const request = new Request(input, init);
+    const agent = request.url.startsWith('https:') ? (agents.https ??= new Agent(settings)) : (agents.http ??= new HttpAgent(settings));
+    const answer = await send(request, { agent, signal: init?.signal ?? request.signal }, connectMs);
+    if (answer instanceof Error) throw answer;
+    return responseOf(answer);
+  };
+}
+
 function agentOf({ ca, cert, key }: Certificates, servername: string | undefined): Agent {
   const secureContext = createSecureContext({ ca: ca ?? undefined, cert: cert ?? undefined, key: key ?? undefined });
-  return new Agent({ keepAlive: true, timeout: IDLE_MS_MAX, secureContext, ...(servername !== undefined && expecting(servername)) });
+  return new Agent({
+    keepAlive: true,
+    timeout: IDLE_MS_MAX,
+    secureContext,
+    proxyEnv: proxyEnv(),
+    ...(servername !== undefined && expecting(servername)),
+  });
 }
 
 /** An IP address may be in a certificate, but must not be sent as the server name (SNI). */
@@ -74,19 +101,24 @@ function expecting(servername: string): AgentOptions {
 /** Resolves with an error if no connection came up, so that nothing was sent. */
 async function send(
   request: Request,
-  options: { readonly agent: Agent; readonly signal: AbortSignal },
+  options: { readonly agent: HttpAgent; readonly signal: AbortSignal },
   connectMs: number,
 ): Promise<IncomingMessage | Error> {
   const body = Buffer.from(await request.arrayBuffer());
+  const isSecure = request.url.startsWith('https:');
   return new Promise((resolve, reject) => {
-    const call = httpsRequest(request.url, { ...options, method: request.method, headers: Object.fromEntries(request.headers) }, resolve);
+    const call = (isSecure ? httpsRequest : httpRequest)(
+      request.url,
+      { ...options, method: request.method, headers: Object.fromEntries(request.headers) },
+      resolve,
+    );
     const timer = setTimeout(() => call.destroy(new Error(`no connection within ${connectMs} ms`)), timerMs(connectMs));
     let isConnected = false;
     const connected = (): void => {
       isConnected = true;
       clearTimeout(timer);
     };
-    call.on('socket', (socket) => (socket.connecting ? socket.once('secureConnect', connected) : connected()));
+    call.on('socket', (socket) => (socket.connecting ? socket.once(isSecure ? 'secureConnect' : 'connect', connected) : connected()));
     call.on('error', (cause) => {
       clearTimeout(timer);
       if (options.signal.aborted) reject(options.signal.reason as Error);
