@@ -8,7 +8,7 @@
 import { exponentialBackoffMs } from '@millrace/client/internal';
 import type { Subscriber } from 'rxjs';
 import { clockOf } from '../execution/attempt-clock.ts';
-import { peekSignal } from '../execution/handler-context.ts';
+import { contextWith, peekSignal } from '../execution/handler-context.ts';
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
@@ -66,6 +66,8 @@ export class Emission implements Watch, Traveller {
   readonly ended: Promise<SettledJob>;
   readonly #ctx: JobContext;
   readonly #signal: AbortSignal;
+  /** Aborts the emitted context of a job that is taken from the pipeline. An operator may still have it, and pass it on later. */
+  readonly #withdrawal = new AbortController();
   readonly #context: EmissionContext;
   readonly #resolve: (end: Outcome) => void;
   #isOver = false;
@@ -88,7 +90,8 @@ export class Emission implements Watch, Traveller {
       return ofAttempt;
     };
     this.ended = ofJob;
-    this.emitted = noticingReads({ job, ctx, settle: Object.assign(settle, { [watchKey]: this }) }, () => this.begin());
+    const own = contextWith(ctx, {}, AbortSignal.any([this.#signal, this.#withdrawal.signal]));
+    this.emitted = noticingReads({ job, ctx: own, settle: Object.assign(settle, { [watchKey]: this }) }, () => this.begin());
     this.#signal.addEventListener('abort', this.#onAbort, { once: true });
     // The worker may end the attempt without waiting for `settle`, as when it abandons the job.
     void ofAttempt.then(() => this.#forget());
@@ -230,6 +233,7 @@ export class Emission implements Watch, Traveller {
   #endUnsettled(end: Outcome, problem: string): void {
     this.#warn(problem);
     this.end(end);
+    this.#withdrawal.abort(new LeaseLost('ended', 'The pipeline did not settle the job, so it went back to the broker'));
   }
 
   #warn(problem: string): void {

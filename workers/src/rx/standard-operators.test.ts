@@ -1,16 +1,19 @@
 /** What the operators of RxJS do to a job and its credit: none of them stalls a worker in silence. */
 import type { Schema } from '@millrace/client';
 import {
+  buffer,
   catchError,
   concatMap,
   debounceTime,
   EMPTY,
   filter,
   map,
+  mergeAll,
   NEVER,
   type Observable,
   of,
   retry,
+  Subject,
   switchMap,
   take,
   VirtualTimeScheduler,
@@ -235,4 +238,16 @@ test.each(['unsubscribed', 'named', 'not named'])('drainOnSignal waits for a pip
 
 test('drainOnSignal refuses an Observable at once, not at the signal', () => {
   expect(() => drainOnSignal(NEVER as never)).toThrow('subscribe()');
+});
+
+test('a job that was given back while it waited in a buffer with a timer runs only in its next delivery', async () => {
+  const { jobs$, commandsOf } = setUp([0]);
+  const flushes = new Subject<void>();
+  const attempts: number[] = [];
+  const work = mergeJobs<{ n: number }>((_job, { attempt }) => void attempts.push(attempt));
+  jobs$.pipe(buffer(flushes), mergeAll(), work).subscribe();
+  await timing.advance(1.5 * LEASE_MS);
+  flushes.next();
+  await timing.advance(500);
+  expect([attempts.length, commandsOf(0)]).toMatchObject([1, [{ kind: 'giveBack' }, { kind: 'complete' }]]);
 });
