@@ -80,3 +80,13 @@ test('the memory store returns a result as it was, although the handler reuses i
   expect(await store.get('first')).toEqual({ variables: { total: 1n << 60n, lines: [1] } });
   expect((await store.get('second'))?.variables).toBe(reused);
 });
+
+test.each([
+  ['2251799813685254-k3j2h1g0', ['east']],
+  ['2251799813685254', ['east', 'west']],
+])('a job with the id %s that arrives from two clusters runs in %j', async (id, clusters) => {
+  const use = [idempotency()];
+  const ran: string[] = [];
+  for (const cluster of ['east', 'west']) await runHandler(() => void ran.push(cluster), { id, cluster }, { use });
+  expect(ran).toEqual(clusters);
+});

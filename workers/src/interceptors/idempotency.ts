@@ -44,7 +44,7 @@ export interface Completion {
 export interface IdempotencyOptions {
   /** Default the memory of this process, for 10,000 completions. */
   readonly store?: CompletionStore;
-  /** What makes two jobs of one type and tenant the same; default the job's cluster and id. */
+  /** What makes two jobs of one type and tenant the same; default: the job's id. */
   readonly keyOf?: (job: Job) => string;
 }
 
@@ -107,7 +107,7 @@ const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
 export function idempotency(options: IdempotencyOptions = {}): Interceptor {
   checkNames('options of idempotency', options, optionNames);
   const store = options.store ?? memoryStore();
-  const keyOf = options.keyOf ?? ((job: Job) => `${job.cluster}/${job.id ?? job.key}`);
+  const keyOf = options.keyOf ?? defaultKeyOf;
   const running = new Map<string, Promise<Outcome>>();
   let hasWarned = false;
   return builtIn('idempotency', async (job, ctx, next, scope) => {
@@ -155,6 +155,11 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
     await shared;
     return run;
   });
+}
+
+/** An id with a random suffix is unique, and stays when its job moves to another cluster. A bare key repeats in other installations. */
+function defaultKeyOf({ cluster, key, id = key }: Job): string {
+  return id.includes('-') ? id : `${cluster}/${id}`;
 }
 
 interface Keeping {
