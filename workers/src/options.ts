@@ -87,9 +87,8 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    */
   readonly onFailure?: ((job: Job, error: unknown, info: { readonly final: boolean }) => unknown) | undefined;
   /**
-   * Send what handlers write to `ctx.log`, from `info` on, to the broker, where `millrace show` prints it. Fields named like
-   * credentials are redacted. Default true. If you set `log` but not this option, the worker warns once that the sent fields bypass your
-   * logger's redaction.
+   * Whether lines of `ctx.log` from `info` on go to the broker, where `millrace show` prints them. Fields named like credentials are
+   * redacted. Default: lines are sent, but without their fields if you pass a `log`, whose redaction they would bypass.
    */
   readonly sendLogs?: boolean;
   /** Has no effect, because steps are always strict. It is accepted so that older programs still work. */

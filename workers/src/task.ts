@@ -110,8 +110,8 @@ export interface TaskDefaults {
   readonly lease: Duration;
   readonly maxLostLeases: number;
   readonly sendsLogs: boolean;
-  /** The program has a logger of its own, which may hide fields, and has not set `sendLogs`. */
-  readonly warnsOfLogFields: boolean;
+  /** False if the program has its own logger, whose redaction the fields would bypass, and has not set `sendLogs`. */
+  readonly sendsLogFields: boolean;
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
   readonly codec?: VariableCodec | undefined;
@@ -146,8 +146,8 @@ export interface Task {
   readonly tenants: readonly string[];
   readonly failure: FailurePolicy;
   readonly sendsLogs: boolean;
-  /** The program has a logger of its own, which may hide fields, and has not set `sendLogs`. */
-  readonly warnsOfLogFields: boolean;
+  /** False if the program has its own logger, whose redaction the fields would bypass, and has not set `sendLogs`. */
+  readonly sendsLogFields: boolean;
   readonly stepRules: StepRules;
   /**
    * A handler that waits briefly for a sleep, message or call may "stay" in memory instead of being replayed later. A stay must end within
@@ -212,7 +212,7 @@ export function createTask(
     createTenantLimit: rate?.perTenant ? () => createTokenBucket(rate, timing) : undefined,
     tenants: options.tenants ?? defaults.tenants,
     failure: options.retry ?? {},
-    warnsOfLogFields: defaults.warnsOfLogFields,
+    sendsLogFields: defaults.sendsLogFields,
     // A batch task sends no logs: its lines are about several jobs, which may belong to different tenants.
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
     stepRules: new StepRules({ task: options }),

@@ -14,7 +14,7 @@ import { clusterOptionNames, sourceChoices, type WorkerOptions, workerDefaults, 
 import type { WithBranches } from './steps/steps.ts';
 import { createTask, type Task, type TaskDefaults, type TaskOptions, taskOptionNames } from './task.ts';
 import { adapted } from './telemetry/library-loggers.ts';
-import { consoleLogger, guarded } from './telemetry/log.ts';
+import { consoleLogger, guarded, silentLogger } from './telemetry/log.ts';
 import { durationMs } from './time/duration.ts';
 import { realTiming } from './time/timing.ts';
 
@@ -108,7 +108,7 @@ function builder<C extends object>(
     lease: options.lease ?? workerDefaults.lease,
     codec: options.codec ?? [options, ...(options.clusters ?? [])].map((one) => (one.client ?? one.connect)?.codec).find(Boolean),
     sendsLogs: options.sendLogs !== false,
-    warnsOfLogFields: options.sendLogs === undefined && options.log !== undefined,
+    sendsLogFields: options.sendLogs ?? (options.log === undefined || options.log === silentLogger),
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,
     tenants: options.tenants ?? tenantsFromEnvironment(options.connect?.env ?? process.env),
     use,

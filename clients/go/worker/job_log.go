@@ -4,10 +4,14 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"millrace.dev/clients/go/millracepb"
 )
+
+// builtInLogger is the default of slog, which redacts nothing.
+var builtInLogger = slog.Default()
 
 // A jobLog passes lines on to the logger of the worker, and to the history of the job.
 type jobLog struct {
@@ -68,6 +72,10 @@ func (l *jobLog) WithGroup(name string) slog.Handler {
 // fieldText leaves out the content of objects, which may be large or secret.
 func (l *jobLog) fieldText(field slog.Attr) string {
 	value := field.Value.Resolve()
+	isOwnCode := field.Key == "code" && strings.HasPrefix(value.String(), "worker-")
+	if h := l.job.held; h != nil && !h.task.sendsLogFields && !isOwnCode {
+		return ""
+	}
 	text := "[object]"
 	if _, isError := value.Any().(error); isError || value.Any() == nil || (value.Kind() != slog.KindAny && value.Kind() != slog.KindGroup) {
 		text = value.String()

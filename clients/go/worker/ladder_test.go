@@ -108,7 +108,7 @@ func (r *rig) start(handler worker.Handler) int64 {
 }
 
 func (r *rig) serve(handler worker.Handler) {
-	r.worker.Handle(r.Name(), handler)
+	r.worker.Handle(r.Name(), handler, worker.WithJobLogFields())
 	r.stop = run(r.T, r.worker)
 }
 

@@ -114,6 +114,10 @@ func WithBackoff(backoff func(retriesLeft int) time.Duration) TaskOption {
 // WithoutJobLogs keeps the lines of [Job.Logger] out of the history of the job.
 func WithoutJobLogs() TaskOption { return func(t *task) { t.keepsLogs = true } }
 
+// WithJobLogFields sends the fields of [Job.Logger]'s lines to the history of the job, although they bypass
+// the redaction of your logger. By default they are sent only if you set neither [Options.Logger] nor [slog.SetDefault].
+func WithJobLogFields() TaskOption { return func(t *task) { t.sendsLogFields = true } }
+
 // WithInterceptors wraps the handler of this job type, inside the interceptors of the worker.
 func WithInterceptors(interceptors ...Interceptor) TaskOption {
 	return func(t *task) { t.interceptors = interceptors }
@@ -135,6 +139,8 @@ type task struct {
 	definition   *definitionCheck
 	// hasOwnBackoff: it counts for jobs with a stored backoff, too.
 	hasOwnBackoff bool
+	// sendsLogFields: log lines reach the broker with their fields.
+	sendsLogFields bool
 	// keepsLogs: the broker gets no log lines.
 	keepsLogs bool
 	// lostLeasesMax is 0 for no limit.
@@ -197,14 +203,18 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 	}
 	t := &task{
 		jobType: jobType, max: w.options.Max, lease: w.options.Lease, maxLifetime: unlimited, renew: true,
-		backoff: defaultBackoff, metrics: new(taskMetrics),
+		backoff: defaultBackoff, metrics: new(taskMetrics), sendsLogFields: w.options.Logger == builtInLogger,
 	}
 	WithMaxLostLeases(w.options.MaxLostLeases)(t)
 	for _, option := range options {
 		option(t)
 	}
+	interceptors := slices.Concat(w.options.Interceptors, t.interceptors)
+	if len(interceptors) > 0 && len(t.fetch) > 0 && !slices.Contains(t.fetch, traceVariable) {
+		handler, t.fetch = withoutTrace(handler), append(slices.Clip(t.fetch), traceVariable)
+	}
 	t.handler = t.attempting(handler)
-	for _, interceptor := range slices.Backward(slices.Concat(w.options.Interceptors, t.interceptors)) {
+	for _, interceptor := range slices.Backward(interceptors) {
 		t.handler, t.hasInterceptors = interceptor(afresh(t.handler)), true
 	}
 	if w.client != nil && w.client.Codec() != nil {

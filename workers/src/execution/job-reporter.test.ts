@@ -19,7 +19,12 @@ interface Setting {
 
 function reporting({ options = {}, answer = async () => {}, hasTokens = true }: Setting = {}) {
   const log = { ...silentLogger, info: vi.fn<Logger['info']>(), warn: vi.fn<Logger['warn']>() };
-  const { timing, gateway, declare } = setUpWorker(hasTokens ? { steps: {} } : {}, { log, leakDetection: false, ...options });
+  const { timing, gateway, declare } = setUpWorker(hasTokens ? { steps: {} } : {}, {
+    log,
+    leakDetection: false,
+    sendLogs: true,
+    ...options,
+  });
   const beganAtMs = timing.now();
   const reports: (ReportProgressRequest & { readonly atMs: number })[] = [];
   const reportProgress = (request: ReportProgressRequest): Promise<void> => {
@@ -198,15 +203,13 @@ test.each([
 });
 
 test.each([
-  [{}, ['worker-log-fields-sent']],
-  [{ sendLogs: true }, []],
-  [{ sendLogs: false }, []],
-])('fields that bypass the logger of a worker with %j cause the warnings %j', async (options, codes) => {
-  const { log, run } = reporting({ options });
-  await run((_job, ctx) => {
-    for (const email of ['a', 'b']) ctx.log.info('writing', { email });
-  });
-  expect(log.warn.mock.calls.map(([, fields]) => fields?.['code'])).toEqual(codes);
+  ['its own logger', { sendLogs: undefined }, 'writing'],
+  ['its own logger and sendLogs', { sendLogs: true }, 'writing email=a'],
+  ['no logger that could redact', { sendLogs: undefined, log: silentLogger }, 'writing email=a'],
+])('a worker with %s sends the fields that it may', async (_, options, sent) => {
+  const { run, messages } = reporting({ options: options as Setting['options'] & object });
+  await run((_job, ctx) => ctx.log.info('writing', { email: 'a' }));
+  expect(messages()).toEqual([sent]);
 });
 
 test.each([

@@ -188,23 +188,16 @@ export function withCopies(logger: Logger, onLine: JobReporter['addLine']): Logg
   return { ...logger, info: copying('info', 'INFO'), warn: copying('warn', 'WARN'), error: copying('error', 'ERROR') };
 }
 
-const warnedLoggers = new WeakSet<Logger>();
 const fieldsOfSdk = new WeakSet<LogFields>();
 
-/** Marks log fields as the SDK's own, so that {@link warnOfSentFields} ignores them. */
+/** Marks fields that the SDK has written, which need no redaction by the program's logger. */
 export function sdkFields(fields: LogFields): LogFields {
   fieldsOfSdk.add(fields);
   return fields;
 }
 
-/** Warns, once for each worker, that log fields reach the broker without the redaction of the user's logger. */
-export function warnOfSentFields(log: Logger, type: string, fields: LogFields): void {
-  if (warnedLoggers.has(log) || fieldsOfSdk.has(fields)) return;
-  warnedLoggers.add(log);
-  log.warn("fields of ctx.log are stored in the broker's history without your logger's redaction: set sendLogs to true or false", {
-    code: 'worker-log-fields-sent',
-    type,
-  });
+export function areSdkFields(fields: LogFields | undefined): boolean {
+  return fields !== undefined && fieldsOfSdk.has(fields);
 }
 
 function lineOf(message: string, fields: LogFields | undefined, codec: JobCodec | undefined): string {

@@ -24,7 +24,7 @@ import type { Cancel, Timing } from '../time/timing.ts';
 import { type AttemptScope, logResultDropped } from './attempt.ts';
 import type { CallbackClock } from './callback-clock.ts';
 import { type DefinedOptions, stepBackoffOf } from './definition-check.ts';
-import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
+import { areSdkFields, JobReporter, type LogLevel } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { type Output, OutputWriter } from './output-writer.ts';
 import { ProgressWriter, refusedCheckpoint } from './progress-writer.ts';
@@ -43,7 +43,7 @@ interface Subject {
     readonly definition?: DefinedOptions | undefined;
     readonly fetch: readonly string[];
     readonly sendsLogs: boolean;
-    readonly warnsOfLogFields: boolean;
+    readonly sendsLogFields: boolean;
     readonly stepRules: StepRules;
     readonly stayAgeMsMax: number;
     readonly canLendSlot: boolean;
@@ -260,9 +260,7 @@ export class JobRun implements AttemptScope {
     const { task, headersJson } = this.#held;
     if (!task.sendsLogs || !this.latestRun?.isRunning) return;
     if (level === 'INFO' && !(this.latestRun.isPastJournal ?? !hasJournal(headersJson))) return;
-    const reporter = this.#openReporter();
-    reporter?.addLine(level, message, fields);
-    if (reporter && fields && task.warnsOfLogFields) warnOfSentFields(this.#worker.log, this.#raw.type, fields);
+    this.#openReporter()?.addLine(level, message, task.sendsLogFields || areSdkFields(fields) ? fields : undefined);
   }
 
   /** Undefined if the broker would reject a report: the job has ended or is parked, or it has no lease token. */
