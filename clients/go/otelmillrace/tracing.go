@@ -121,8 +121,7 @@ func withTrace(request proto.Message, carrier propagation.MapCarrier) proto.Mess
 	return traced
 }
 
-// Jobs makes a consumer span around each handler. Its parent is the variable _trace, which a job type
-// with [worker.WithVariables] has to name.
+// Jobs makes a consumer span around each handler. Its parent is the variable _trace.
 func (t Tracing) Jobs() worker.Interceptor {
 	tracer, propagator := t.parts()
 	return func(next worker.Handler) worker.Handler {

@@ -63,3 +63,13 @@ async def test_jobs_that_are_enqueued_together_get_the_trace(broker: TestBroker)
     async with worker, Client(broker.address, interceptors=interceptors) as client:
         runs: list[Any] = await client.enqueue_all(NewJob("traced", {"n": n}) for n in (1, 2))
         assert [await client.result(run) for run in runs] == [{"names": ["_trace", "n"]}] * 2
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_a_task_that_names_its_variables_keeps_its_trace(broker: TestBroker) -> None:
+    worker = Worker(broker.client)
+    worker.interceptor(tracing(TracerProvider()))
+    worker.task("narrow", fetch=["n"])(lambda job: {"names": sorted(job.variables)})
+    async with worker:
+        run: Any = await broker.client.enqueue("narrow", {"n": 1, "other": 2, "_trace": {}})
+        assert await broker.client.result(run) == {"names": ["_trace", "n"]}

@@ -41,8 +41,7 @@ const STATUS_NAMES: [&str; 17] = [
     "UNAUTHENTICATED",
 ];
 
-/// An interceptor that makes a consumer span around each handler. Its parent is the variable `_trace`, which a
-/// job type with [`Task::variables`](crate::Task::variables) has to name.
+/// An interceptor that makes a consumer span around each handler. Its parent is the variable `_trace`.
 ///
 /// ```
 /// # fn example(worker: millrace::Worker) -> millrace::Worker {

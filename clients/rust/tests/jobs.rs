@@ -147,7 +147,11 @@ async fn one_trace_has_the_command_and_the_job() {
     global::set_tracer_provider(SdkTracerProvider::builder().with_simple_exporter(spans.clone()).build());
     global::set_text_map_propagator(TraceContextPropagator::new());
     let (_broker, client) = start_broker().await;
-    start(Worker::new(client.clone()).handle("traced", nothing).intercept(millrace::otel::trace_job));
+    let strict = |job: Job<Value>| async move {
+        assert_eq!(job.variables, json!({}));
+        Ok(())
+    };
+    start(Worker::new(client.clone()).task(millrace::Task::new("traced", strict).variables(["page"])).intercept(millrace::otel::trace_job));
     run(&client, "traced").await;
     let request = opentelemetry::Context::current_with_span(global::tracer("shop").start("request"));
     client.create_instance(NewInstance::of("none").request_id("once")).with_context(request).await.expect_err("there is no such process");

@@ -9,6 +9,7 @@ from opentelemetry import metrics, propagate, trace
 
 from millrace._json import dump_variables, load_variables
 from millrace._worker.failures import deciding
+from millrace._worker.fetching import fetching
 from millrace._worker.outcome import text_of
 from millrace.errors import BpmnError
 from millrace.job import CompleteLater
@@ -107,7 +108,7 @@ def tracing(provider: trace.TracerProvider | None = None) -> Interceptor:
             current.set_attribute("millrace.job.outcome", _outcome_of_result(result))
             return result
 
-    return span
+    return fetching(_TRACE_VARIABLE, span)
 
 
 def _outcome_of_result(result: object) -> str:

@@ -29,6 +29,7 @@ from millrace._worker.circuit import Circuit, CircuitBreaker
 from millrace._worker.context import SourceContext
 from millrace._worker.credit import CreditPool, JobTypeCredits
 from millrace._worker.django_connections import as_request, close_idle
+from millrace._worker.fetching import with_needs_of
 from millrace._worker.gate import Gate
 from millrace._worker.health import Health
 from millrace._worker.held import JobType
@@ -575,9 +576,10 @@ def _job_type(
     read_number: ReadNumber,
 ) -> JobType:
     task, gate = worker._tasks[name], Gate()
-    for interceptor in reversed([*worker._interceptors, *task.interceptors]):
+    interceptors = [*worker._interceptors, *task.interceptors]
+    for interceptor in reversed(interceptors):
         handler = functools.partial(intercept, interceptor, handler)
-    fetch = task.fetch
+    fetch = with_needs_of(interceptors, task.fetch)
     if worker._codec is not None:
         handler, fetch = worker._codec._around(handler, fetch)
     backoff = task.backoff

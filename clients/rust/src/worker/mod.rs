@@ -278,7 +278,8 @@ impl Worker {
     ///
     /// When this future is dropped, so are the handlers, and their jobs are given back in the background.
     pub async fn run_until(self, shutdown: impl Future<Output = ()>) -> Result<(), DrainError> {
-        let wrap = |task: Task| self.interceptors.iter().rev().fold(task.in_attempts(), |task, wrap| wrap(task));
+        let may_trace = cfg!(feature = "opentelemetry") && !self.interceptors.is_empty();
+        let wrap = |task: Task| self.interceptors.iter().rev().fold(task.fetching_trace(may_trace).in_attempts(), |task, wrap| wrap(task));
         let coding = self.client.coding();
         let tasks = self.tasks.into_iter().map(|task| task.fetching(coding.subject_name())).map(wrap).collect();
         let session = Session::new(self.client, self.settings, tasks);

@@ -1,5 +1,6 @@
 //! A job type with its handler and its settings.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -7,10 +8,14 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
 
 use super::attempt::attempt;
 use super::definition_check::DefinitionCheck;
 use super::job::{BACKOFF_MAX, Job, JobError, result_text};
+
+/// The process variable that carries the trace context.
+const TRACE_VARIABLE: &str = "_trace";
 
 pub(super) type Work = Pin<Box<dyn Future<Output = Result<String, JobError>> + Send>>;
 pub(super) type Handler = Arc<dyn Fn(Job<String>) -> Work + Send + Sync>;
@@ -154,6 +159,22 @@ impl Task {
         self
     }
 
+    /// Fetches the trace context for the interceptors, and hides it from a handler that has not asked for it.
+    pub(super) fn fetching_trace(mut self, may_trace: bool) -> Self {
+        if !may_trace || self.variables.is_empty() || self.variables.iter().any(|name| name == TRACE_VARIABLE) {
+            return self;
+        }
+        self.variables.push(TRACE_VARIABLE.to_owned());
+        let handler = self.handler;
+        self.handler = Arc::new(move |mut job: Job<String>| {
+            if let Some(rest) = without_trace(&job.variables) {
+                job.variables = rest;
+            }
+            handler(job)
+        });
+        self
+    }
+
     /// Makes each call of the handler an attempt. Interceptors go around that.
     pub(super) fn in_attempts(mut self) -> Self {
         let (handler, limit) = (self.handler, self.timeout);
@@ -172,6 +193,13 @@ impl Task {
         self.handler = Arc::new(move |job| Box::pin(interceptor(job, next.clone())));
         self
     }
+}
+
+/// `None` if the variables have no trace context.
+fn without_trace(variables: &str) -> Option<String> {
+    let mut members: BTreeMap<String, &RawValue> = serde_json::from_str(variables).ok()?;
+    members.remove(TRACE_VARIABLE)?;
+    serde_json::to_string(&members).ok()
 }
 
 /// A service that is down for two minutes costs no job its last retry.

@@ -4,6 +4,7 @@ import dev.millrace.contract.v1.JobOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 
 /**
  * Settings of one job type.
@@ -87,6 +88,16 @@ public final class TaskOptions {
   public TaskOptions variables(String... names) {
     this.variables = List.of(names);
     return this;
+  }
+
+  /** Adds the variables that interceptors read, unless all are sent anyway. */
+  void addVariablesOf(List<Interceptor> interceptors) {
+    for (var interceptor : interceptors) {
+      if (interceptor instanceof VariableReader reader && !variables.isEmpty()) {
+        variables =
+            Stream.concat(variables.stream(), Stream.of(reader.variable())).distinct().toList();
+      }
+    }
   }
 
   /**

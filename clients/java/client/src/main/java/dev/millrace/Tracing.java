@@ -82,11 +82,12 @@ public final class Tracing {
     };
   }
 
-  /**
-   * Makes a consumer span around each handler. Its parent is the variable {@code _trace}, which a
-   * job type that names its variables has to name, too.
-   */
+  /** Makes a consumer span around each handler. Its parent is the variable {@code _trace}. */
   public Interceptor jobs() {
+    return new VariableReader(VARIABLE, jobSpans());
+  }
+
+  private Interceptor jobSpans() {
     return (job, next) -> {
       var span =
           tracer

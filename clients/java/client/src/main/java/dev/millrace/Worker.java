@@ -60,6 +60,7 @@ public final class Worker implements AutoCloseable {
     builder.handlers.forEach(
         (type, given) -> {
           var own = builder.settings.get(type);
+          own.addVariablesOf(interceptors);
           var lease = own.lease == null ? options.lease : own.lease;
           var lostMax = own.maxLostLeases == null ? options.maxLostLeases : own.maxLostLeases;
           var handler = Futures.awaiting(given);

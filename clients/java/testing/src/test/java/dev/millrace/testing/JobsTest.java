@@ -177,8 +177,10 @@ class JobsTest {
   void oneTraceHasTheCommandAndTheJob() {
     var tracing = Tracing.of(OTEL.getOpenTelemetry());
     var builder = MillraceClient.builder().address(BROKER.address()).intercept(tracing.commands());
+    var narrow =
+        Worker.builder(BROKER.client()).handle("other", job -> null, task -> task.variables("a"));
     try (var traced = builder.build();
-        var ignored = worker().intercept(tracing.jobs()).start()) {
+        var ignored = narrow.intercept(tracing.jobs()).start()) {
       traced.runInstance(instance("other"), Map.class);
       assertThrows(MillraceException.class, () -> traced.createInstance(NewInstance.of("none")));
     }
