@@ -17,14 +17,9 @@ interface Setting {
   readonly hasTokens?: boolean;
 }
 
-function reporting({ options = {}, answer = async () => {}, hasTokens = true }: Setting = {}) {
+function reporting({ options = { sendLogs: true }, answer = async () => {}, hasTokens = true }: Setting = {}) {
   const log = { ...silentLogger, info: vi.fn<Logger['info']>(), warn: vi.fn<Logger['warn']>() };
-  const { timing, gateway, declare } = setUpWorker(hasTokens ? { steps: {} } : {}, {
-    log,
-    leakDetection: false,
-    sendLogs: true,
-    ...options,
-  });
+  const { timing, gateway, declare } = setUpWorker(hasTokens ? { steps: {} } : {}, { log, leakDetection: false, ...options });
   const beganAtMs = timing.now();
   const reports: (ReportProgressRequest & { readonly atMs: number })[] = [];
   const reportProgress = (request: ReportProgressRequest): Promise<void> => {
@@ -203,11 +198,11 @@ test.each([
 });
 
 test.each([
-  ['its own logger', { sendLogs: undefined }, 'writing'],
+  ['its own logger', {}, 'writing'],
   ['its own logger and sendLogs', { sendLogs: true }, 'writing email=a'],
-  ['no logger that could redact', { sendLogs: undefined, log: silentLogger }, 'writing email=a'],
+  ['no logger that could redact', { log: silentLogger }, 'writing email=a'],
 ])('a worker with %s sends the fields that it may', async (_, options, sent) => {
-  const { run, messages } = reporting({ options: options as Setting['options'] & object });
+  const { run, messages } = reporting({ options });
   await run((_job, ctx) => ctx.log.info('writing', { email: 'a' }));
   expect(messages()).toEqual([sent]);
 });
