@@ -72,7 +72,7 @@ export function boundGroups(found: FoundResources): readonly FoundResources[] {
 
 type Part = 'processes' | 'graphs' | 'forms' | 'files';
 
-/** The references of an element that have the binding type `deployment`. */
+/** What an element refers to with the binding type `deployment`. */
 function boundOf({ calledElement: called, calledDecision: decision, userTask, job }: ExecutableElement): readonly Reference[] {
   const references: Reference[] = (job?.linkedResources ?? []).map(({ resourceId, binding }) => ({
     kind: 'file',
