@@ -12,8 +12,8 @@ import (
 // Unlike a select statement, it has the same winner in each run of the handler, because the branches get their results one at a time,
 // in the order of the journal. So a branch must block only in steps, sleeps, waits and calls with its context.
 //
-// The broker withdraws the sleeps, waits and calls of the losers, and these have returned when Race does. Their
-// steps are aborted, except that one with an undo finishes.
+// The broker cancels the sleeps, waits and calls of the losers, and the losers have returned when Race does. Their steps are aborted,
+// except that one with an undo finishes.
 //
 // If the race has no winner, because it has not begun or the run of the handler has ended, the index is -1.
 func Race(ctx context.Context, branches ...func(ctx context.Context) error) (winner int, err error) {
@@ -42,7 +42,7 @@ func Single(branch func(ctx context.Context) error) func(ctx context.Context) er
 // All runs the branches side by side until all have returned, and returns the first error. That error ends the context of the others,
 // which begin nothing more. As in a [Race], a branch must block only in steps, sleeps, waits and calls with its context.
 //
-// All and Race are the only ways to make these side by side. Only the code of steps runs in parallel, so the
+// All and Race are the only ways to make steps, sleeps, waits and calls side by side. Only the code of steps runs in parallel, so the
 // branches can share variables without a lock. What they have begun goes on after an error.
 func All(ctx context.Context, branches ...func(ctx context.Context) error) error {
 	r, err := runOf(ctx)

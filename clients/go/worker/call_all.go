@@ -39,8 +39,9 @@ type CallResult[Out any] struct {
 	Err   error
 }
 
-// CallAll calls a job for each input, and returns their results in the order of the inputs when all have ended. The calling job is
-// parked as in [Sleep], and wakes once. A replay with other inputs, or with another order of them, is refused.
+// CallAll calls a job for each input, and returns their results in the order of the inputs when all have ended. As in [Sleep], the calling
+// job is parked (no worker holds it), and it wakes once. The handler then runs again from the top, and must pass the same inputs in the
+// same order.
 func CallAll[In, Out any](
 	ctx context.Context, name string, job millrace.JobDefinition[In, Out], inputs []In, options CallAllOptions,
 ) ([]CallResult[Out], error) {
@@ -105,7 +106,8 @@ func (e *execution) fanOut(call *millracepb.CallEntry, inputs []string, concurre
 // plainSeparators undoes the escapes that only Go writes.
 var plainSeparators = strings.NewReplacer(`\\`, `\\`, `\u2028`, "\u2028", `\u2029`, "\u2029")
 
-// digestOf is the same in all languages: the CRC-32 of one line of compact JSON with sorted keys for each input.
+// digestOf returns the checksum by which a handler that runs again notices changed inputs. It is the same in all languages: the CRC-32 of
+// one line of compact JSON with sorted keys for each input.
 func digestOf(inputs []string) (digest uint32) {
 	var line strings.Builder
 	encoder := json.NewEncoder(&line)
@@ -120,7 +122,8 @@ func digestOf(inputs []string) (digest uint32) {
 	return digest
 }
 
-// otherInputs fails unless a call has the inputs with which its jobs have run. wanted is nil unless it is a fan-out.
+// otherInputs fails unless a call has the inputs with which its recorded jobs have run. wanted is nil unless the handler asks for a
+// fan-out. A digest of 0 means that there is no checksum.
 func otherInputs(wanted *millracepb.CallAllEntry, result *millracepb.JournalEntry) error {
 	switch stored := result.FanOut; {
 	case wanted == nil && stored != nil:

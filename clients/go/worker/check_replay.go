@@ -91,7 +91,7 @@ func checkRun(ctx context.Context, client *millrace.Client, run api.Run, handler
 	if state.GetUndoing() {
 		return nil, millrace.NotFound
 	}
-	// Any code fits an empty journal, and a handler without steps would do its work.
+	// Any code fits an empty journal. It is not replayed, because a handler without steps would really do its work.
 	if err != nil || len(state.GetSettled())+len(state.GetOpen().GetEntries()) == 0 {
 		return nil, err
 	}

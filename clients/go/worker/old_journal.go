@@ -1,5 +1,12 @@
-// Continues journals of format 0, which SDKs of earlier releases have begun: see "Old journals" in docs/reference/steps.md. Their handlers
-// may repeat names, try a step once, and leave no entry for a race. All of it runs with the journal locked.
+// Continues "old journals": those of format 0, which earlier SDK releases have begun. A journal is the broker's record of a handler's
+// durable steps, sleeps, waits and calls, from which a replay of the handler gets their results. An entry's key is its kind, its name and
+// its occurrence, which counts the uses of that name.
+//
+// In format 0, names may repeat, as in the rounds of a loop, and a race leaves no entry. A step is by default tried once, and the job's
+// next attempt repeats it. A recorded failure cannot be deleted, so such a step runs again under another name, as a "rerun". A "patch" is a
+// call of Patched, which guards a change of the code. See "Old journals" in docs/reference/steps.md.
+//
+// All of this runs with the journal locked.
 
 package worker
 
@@ -15,9 +22,10 @@ import (
 
 const (
 	rerunName = "millrace:rerun"
-	// expiryOccurrence is added to that of a wait for the step which says that the deadline of its context has passed.
+	// Earlier releases recorded an extra step when the context of a wait passed its deadline. Its occurrence is that of the wait plus
+	// expiryOccurrence.
 	expiryOccurrence = 2 * holderOccurrence
-	// The types of a step that has panicked, and of one that has failed after its handler had canceled it.
+	// The failure types that earlier releases recorded for a step that panicked, and for one that failed after its handler had canceled it.
 	panicType, droppedType = "millrace:Panic", "millrace:Dropped"
 
 	oldCheckpointProblem = "the worker refused a checkpoint between steps, because the replays of this old journal may depend on it. " +
@@ -43,14 +51,15 @@ type oldJournal struct {
 	newRunProblem error
 }
 
-// tolerate notes what a new run would be refused for.
+// tolerate records a mistake for which a new run would be refused, so that CheckReplay can warn of it.
 func (o *oldJournal) tolerate(problem error) {
 	if o.newRunProblem == nil && !o.hasOldWay {
 		o.newRunProblem = fmt.Errorf("this run can go on, but a new one would stop: %w", problem)
 	}
 }
 
-// unreadFrom leaves out the entries before a position. The handler has passed them, so they are those of removed steps.
+// unreadFrom returns the entries that the handler has not asked for, except those before both position and place. The handler has passed
+// those, so their steps were removed from the code.
 func (o *oldJournal) unreadFrom(position int) (keys []entryKey) {
 	for key := range o.unread {
 		if at := o.journal.position(key); at < 0 || at >= min(position, o.place) {
@@ -60,7 +69,8 @@ func (o *oldJournal) unreadFrom(position int) (keys []entryKey) {
 	return keys
 }
 
-// mismatches returns the entries with which an earlier execution went on where this one begins something new.
+// mismatches returns the unread entries that lie ahead of an operation which the journal lacks. They show that an earlier execution went
+// another way at that point, so the code has changed.
 func (o *oldJournal) mismatches() []entryKey {
 	if len(o.fresh) == 0 && o.task.isDry {
 		return o.unreadFrom(o.given)
@@ -86,7 +96,7 @@ func (o *oldJournal) mismatches() []entryKey {
 	return nil
 }
 
-// split is the opposite of Key. family stands for all entries of the kind and the bare name.
+// split takes a name such as "pay[7]" apart, as the opposite of Key. family stands for all entries of that kind and base name.
 func (k entryKey) split() (family entryKey, item string) {
 	if base, rest, _ := strings.Cut(k.name, "["); strings.HasSuffix(rest, "]") {
 		return entryKey{kind: k.kind, name: base}, strings.TrimSuffix(rest, "]")
@@ -94,7 +104,8 @@ func (k entryKey) split() (family entryKey, item string) {
 	return entryKey{kind: k.kind, name: k.name}, ""
 }
 
-// hasFamily ignores the kind, because the pause between two tries has the name of its step.
+// hasFamily reports whether the journal has an entry with this base name. It ignores the kind, because the pause between two tries is a
+// sleep with the name of its step.
 func (o *oldJournal) hasFamily(family entryKey) bool {
 	isMember := func(key entryKey) bool { own, _ := key.split(); return own.name == family.name }
 	return slices.ContainsFunc(o.journal.open, isMember) ||
@@ -112,10 +123,12 @@ func (o *oldJournal) patched(b *branch, name string) (bool, error) {
 	return q.result.Value != oldWayMarker, nil
 }
 
-// rerunMarkOf says that the failure at this position has ended an attempt. As a step, it would renew the attempts of the job.
+// rerunMarkOf returns the key of the entry which says that the failure at this position has ended an attempt, so that its step gets a
+// rerun. It is a sleep, because a successful step would reset the job's attempts.
 func rerunMarkOf(position int) entryKey { return entryKey{sleepKind, rerunName, uint32(position + 1)} }
 
-// locate points a try at its latest rerun, if it has one.
+// locate points a try at its latest rerun, if it has one. Rounds and tries share one count, so it fails if a new round would take the entry
+// of a retry of the round before.
 func (o *oldJournal) locate(q *request, isFirstTry bool) error {
 	j, name := o.journal, q.key.name
 	if before := (entryKey{stepKind, name, q.key.occurrence - 1}); isFirstTry && o.isUnmarked(before) && o.followsPause(q.key) {
@@ -124,11 +137,11 @@ func (o *oldJournal) locate(q *request, isFirstTry bool) error {
 	for {
 		position := j.position(q.key)
 		markAt, rerun := j.position(rerunMarkOf(position)), followUpOf(name, " (rerun)", position)
-		// In an undo, only the failure leads to the steps behind it.
+		// A run that is being undone starts no rerun. Its replay needs the recorded failure to reach the steps that followed it.
 		if markAt < 0 || j.settled[position].Failure == nil || (o.isUndoing && j.position(rerun) < 0) {
 			return nil
 		}
-		// The handler may not need its clean-up this time.
+		// The rerun may succeed, so the handler need not ask for the entries of its clean-up after the failure.
 		for _, entry := range j.settled[position : markAt+1] {
 			o.ask(keyOf(entry))
 		}
@@ -149,13 +162,14 @@ func (o *oldJournal) followsPause(step entryKey) bool {
 	return failedAt < pausedAt && (stepAt < 0 || pausedAt < stepAt)
 }
 
-// retriesUnmarked lets the attempts of a step decide, unless its next occurrence has followed without a pause.
+// retriesUnmarked reports whether a failure that does not say so is retried. The step's attempts decide, unless its next occurrence has
+// followed without a pause, and so is the next round of a loop.
 func (o *oldJournal) retriesUnmarked(q *request) bool {
 	next := o.next(stepKind, q.key.name)
 	return q.hasTries && o.isUnmarked(q.key) && (o.journal.position(next) < 0 || o.followsPause(next))
 }
 
-// throw gives the handler a step's failure in the form that it had at first.
+// throw records that the handler gets a step's failure. It repeats a recorded panic or cancellation, and returns nil for other failures.
 func (o *oldJournal) throw(q *request) error {
 	o.thrown = append(o.thrown, q)
 	switch failure := q.result.Failure; failure.Type {
@@ -189,7 +203,8 @@ func (o *oldJournal) resolve(q *request, step *millracepb.StepEntry) {
 	o.wake(q.branch)
 }
 
-// confirm replays the handler unless the journal has the failures that it has caught at the places where it got them.
+// confirm checks that the caught failures in the last write have landed at the positions at which the handler got them. If not, a replay
+// would go another way, so the job is given back and replayed.
 func (o *oldJournal) confirm() {
 	for index, q := range o.confirming {
 		if at := o.journal.position(q.key); at != q.position+index || o.journal.settled[at].Value != q.entries[0].GetStep().Value || o.journal.settled[at].Failure == nil {
@@ -199,7 +214,8 @@ func (o *oldJournal) confirm() {
 	o.confirming = nil
 }
 
-// act takes an action that precedes anything new, and reports whether there was one.
+// act gives a withheld failure to the handler, writes caught failures, or answers a patch with false. It reports whether it did one of
+// these, which all come before any new operation.
 func (o *oldJournal) act() bool {
 	if len(o.failing) > 0 {
 		q := o.failing[0]
@@ -220,7 +236,7 @@ func (o *oldJournal) act() bool {
 	}
 	for _, q := range o.fresh {
 		if isPatch(q.key) && len(o.unreadFrom(q.beganAfter)) > 0 {
-			// Nothing is written. The answer stays false, because the entries that show it stay.
+			// Nothing is written: each replay finds the same unread entries here, and so gets false again.
 			o.hasOldWay = true
 			o.resolve(q, &millracepb.StepEntry{Value: oldWayMarker})
 			return true
@@ -229,7 +245,7 @@ func (o *oldJournal) act() bool {
 	return false
 }
 
-// dropFailures returns the steps whose failures stay unwritten, so that the broker learns of them.
+// dropFailures forgets the failures that stay unwritten, and returns their steps, which the last write reports to the broker as failed.
 func (o *oldJournal) dropFailures() (keys []entryKey) {
 	for _, q := range slices.Concat(o.failing, o.caught) {
 		keys = append(keys, q.key)
@@ -264,7 +280,7 @@ func (o *oldJournal) endByFailure(err error) (hasEnded bool) {
 		mark.Name, mark.Occurrence = key.name, key.occurrence
 		o.unsent, o.failed = append(o.unsent, mark), []entryKey{followUpOf(q.step.name, " (rerun)", position)}
 		if isWrapped {
-			// What the handler did after the failure may have taken earlier steps back, so a person decides.
+			// The steps after the failure may have reverted earlier ones, so an incident lets a person decide about the rerun.
 			err = checkFailure("%w. %s", err, storedFailureProblem)
 		}
 	}

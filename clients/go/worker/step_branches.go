@@ -1,6 +1,8 @@
-// The branches of a handler: its own goroutine, and one for each function of All and Race. Only one runs outside of steps at a time: it
-// "has the turn". So each replay runs their code in the same order. Except for fork, runBranch and markSingle, all functions here expect
-// the journal to be locked.
+// Schedules the branches of a handler: its own goroutine, and one for each function of All and Race. The broker records the handler's
+// steps, sleeps, waits and calls as entries of the job's journal, and a replay must make them in the same order. So only one branch runs
+// outside of steps at a time: it "has the turn", and passes it on when it waits for a result.
+//
+// Except for fork, runBranch and markSingle, all functions here expect the journal to be locked.
 
 package worker
 
@@ -16,7 +18,7 @@ import (
 )
 
 const (
-	// raceDepthMax is as many races inside one another as the broker takes.
+	// raceDepthMax is the deepest nesting of races that the broker accepts.
 	raceDepthMax = 16
 	// longTurn is the time after which a branch that keeps the others waiting gets a warning. It has no other effect.
 	longTurn        = 10 * time.Second
@@ -27,11 +29,11 @@ const (
 // A branch is the goroutine of a handler, or of a function in All or Race.
 type branch struct {
 	outer *branch
-	// races are the names of those that it is inside, the outermost first.
+	// races are the names of the races around the branch, the outermost first.
 	races  []string
 	turn   chan struct{}
 	cancel context.CancelFunc
-	// isBlocked: it waits for the turn. It then has a request or inner branches, unless the worker has refused it.
+	// isBlocked: it waits to be woken. It then has a request or inner branches, unless the worker has stopped it for a mistake.
 	isBlocked bool
 	request   *request
 	inner     []*branch
@@ -43,7 +45,7 @@ type branch struct {
 // An operation is one call of a step, sleep, wait or call, or the end of a branch of a race.
 type operation struct {
 	branch *branch
-	// beganAfter is how many settled entries the handler had been given.
+	// beganAfter is how far into the journal's results the handler had got when it made the operation.
 	beganAfter int
 	// decides: its end decides the innermost race.
 	decides bool
@@ -52,7 +54,7 @@ type operation struct {
 // A fork is one call of All or Race.
 type fork struct {
 	operation
-	// race is its name in the journal; empty for All, and in an old journal.
+	// race is its name in the journal. It is empty for All, and in journals of earlier SDK releases, which do not record races.
 	race string
 	left int
 	// first is the branch that has won or failed, or -1.
@@ -116,7 +118,8 @@ func (r *execution) problemOf(b *branch) error {
 	return r.stop
 }
 
-// stopBranch lets a branch and its inner ones return. isWithdrawn: none of their waits takes a message any more.
+// stopBranch makes a branch and its inner ones return with an error. isWithdrawn means that the broker has closed their waits. Otherwise
+// those may still take a message, which is recorded as abandoned.
 func (r *execution) stopBranch(b *branch, isWithdrawn bool) {
 	b.isStopped = true
 	if b.cancel != nil {
@@ -162,7 +165,7 @@ func (r *execution) fork(ctx context.Context, isRace bool, functions []func(cont
 		outer.inner = append(outer.inner, b)
 		go r.runBranch(own, f, b, index, function)
 	}
-	// As with a plain call, the inner branches come before the next outer one.
+	// The new branches get the turn before any that are already due, as the body of a called function would.
 	r.due = slices.Concat(outer.inner, r.due)
 	r.yield(outer)
 	if outer.inner = nil; outer.isStopped {
@@ -194,7 +197,7 @@ func (r *execution) runBranch(ctx context.Context, f *fork, b *branch, index int
 // decide stops the other branches when this one has won or failed.
 func (r *execution) decide(f *fork, b *branch, index int, err error) {
 	isDecided := (b.isSingle && b.hasOperation) || (b.isRacer && r.old != nil)
-	// Any other error may be gone in the next attempt, so it must not decide the race for good.
+	// Only a success, or the failure of a step or call, is recorded as the race's end. Any other error may not recur in the next attempt.
 	if !isDecided && b.isRacer && (err == nil || isStepFailure(err)) {
 		end := &millracepb.StepEntry{}
 		if err != nil {

@@ -62,12 +62,13 @@ func retryMark(isRetried bool) string {
 	return finalMark
 }
 
-// callCode runs the code or the undo of a step. With a timeout that needs a goroutine, which is left behind if it goes on.
+// callCode runs the code or the undo of a step. With a timeout, the code runs in another goroutine, which is left behind if it ignores the
+// deadline.
 func (e *execution) callCode(ctx context.Context, timeout time.Duration, code func(context.Context) (any, error)) (any, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(e.ctx, func() {
-		// At a time-out, the code sees its own deadline.
+		// If the attempt has timed out, let ctx expire by its own deadline, so that the code sees DeadlineExceeded.
 		if deadline, hasDeadline := ctx.Deadline(); !hasDeadline || time.Now().Before(deadline) {
 			cancel(context.Cause(e.ctx))
 		}
@@ -101,7 +102,7 @@ func (e *execution) callCode(ctx context.Context, timeout time.Duration, code fu
 		}
 	case <-time.After(timeout):
 	}
-	// So the code sees its deadline, and not the cancellation.
+	// Wait for the deadline to fire before the deferred cancel, so that the code sees DeadlineExceeded and not Canceled.
 	<-ctx.Done()
 	return nil, timeoutError(timeout)
 }

@@ -1,4 +1,6 @@
-// Connects a call of a handler with its step machine, the execution, which is made at the first operation.
+// Connects a call of a handler with its execution: the state machine that records the handler's durable operations (steps, sleeps, waits
+// and calls) in the job's journal at the broker, and replays them when the handler runs again. It is made at the first operation, so plain
+// handlers do not pay for it.
 
 package worker
 
@@ -46,7 +48,8 @@ func (a *attempt) runHandler(handler Handler, job *Job) (result any, err error) 
 	defer markBranchGoroutine()()
 	hasReturned := false
 	defer func() {
-		// A journal may have steps to undo, although the handler has made none.
+		// A job with a journal needs an execution even if the handler has made no operation: that may be a mismatch, or steps may have to
+		// be compensated.
 		if !job.hasJournal && a.steps.CompareAndSwap(nil, noSteps) {
 			return
 		}
@@ -70,7 +73,7 @@ func (h *heldJob) warnOfDroppedStep() {
 	h.session.log.Warn("step made after its handler had returned", "code", "worker-step-dropped", "type", h.task.jobType, "jobKey", h.wire.Key)
 }
 
-// next returns the key that the next use of this kind and name gets.
+// next returns the key of the journal entry that the next operation of this kind and name gets.
 func (e *execution) next(kind millracepb.EntryKind, name string) entryKey {
 	return entryKey{kind, name, e.counts[entryKey{kind: kind, name: name}] + 1}
 }
@@ -120,7 +123,7 @@ func (e *execution) misnamed(name string) error {
 	return nil
 }
 
-// admitCheckpoint reports whether a checkpoint is to be saved.
+// admitCheckpoint reports whether to save a checkpoint. The execution may decline it, and CheckReplay (isDry) saves none.
 func (j *Job) admitCheckpoint() (isAdmitted bool, err error) {
 	isAdmitted = true
 	if j.attempt != nil {

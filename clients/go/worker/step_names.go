@@ -1,4 +1,6 @@
-// The names of entries. A key is part of the name, so brokers, codecs and other workers need not know about keys.
+// Names the entries of a job's journal, the broker's record of the handler's durable steps, sleeps, waits and calls. An entry is identified
+// by its kind, its name and its occurrence, which counts the uses of that name from 1. The key of a loop's item is part of the name, so
+// brokers, codecs and other workers need not know about keys. Names that begin with "millrace:" are those of the SDK's own entries.
 
 package worker
 
@@ -15,16 +17,18 @@ const (
 	nameMax     = 256
 	patchPrefix = "millrace:patch:"
 	restartName = "millrace:restart"
-	// The values of the entry of a patch. A handler must ask for the first, but not for the others. The last is a false answer, which is
-	// recorded only after an interruption.
+	// The values of the entry that records a patch, which guards a change of the code (see Patched). A replay must ask for an entry with
+	// patchMarker, but need not for the others. oldWayMarker is the answer false, which is recorded only after an interrupted attempt.
 	patchMarker      = "true"
 	deprecatedMarker = `"deprecated"`
 	oldWayMarker     = "false"
-	// cutOffSuffix ends the lease token of an outcome while a step has run that has no entry.
+	// cutOffSuffix is appended to the lease token of an outcome, to tell the broker that a step has begun whose result is not recorded.
 	cutOffSuffix = "+interrupted"
 )
 
 var (
+	// The entries around undos (compensations): the worker announces that it has steps with an undo, the broker asks for the undos, and the
+	// worker reports that all have run.
 	undoKey    = entryKey{stepKind, "millrace:undo", 1}
 	undoingKey = entryKey{stepKind, "millrace:undoing", 1}
 	undoneKey  = entryKey{stepKind, "millrace:undone", 1}
@@ -35,14 +39,15 @@ var (
 //
 //	worker.Step(ctx, worker.Key("pay", seller.ID), pay)
 func Key[K ~string | ~int | ~int32 | ~int64 | ~uint | ~uint32 | ~uint64](name string, key K) string {
-	// A method String could change, or give two items one text.
+	// The key's String method is bypassed: it could change between releases, or give two items the same text.
 	if value := reflect.ValueOf(key); value.Kind() == reflect.String {
 		return name + "[" + value.String() + "]"
 	}
 	return fmt.Sprintf("%s[%d]", name, any(key))
 }
 
-// followUpOf names the undo or the rerun of the step at this position. All languages cut its name by UTF-16 units.
+// followUpOf returns the key of an entry about the step at this position, such as "pay (undo)". A long name is cut by UTF-16 units, as in
+// all other languages.
 func followUpOf(name, suffix string, position int) entryKey {
 	units := len(suffix)
 	for at, letter := range name {
@@ -54,8 +59,8 @@ func followUpOf(name, suffix string, position int) entryKey {
 	return entryKey{stepKind, name + suffix, uint32(position + 1)}
 }
 
-// receiveName is that of a receive with these sorted names. A hash stands for a list that is too long. All languages count
-// UTF-16 units, but an old journal has counted characters.
+// receiveName returns the name of the entry that waits for these sorted message names. A hash replaces a list that is too long. All
+// languages count UTF-16 units, but earlier Go releases counted characters, which isOld keeps for their journals.
 func receiveName(names []string, isOld bool) string {
 	name := "receive:" + strings.Join(names, ",")
 	if letters := []rune(name); len(letters) > nameMax || (!isOld && len(utf16.Encode(letters)) > nameMax) {

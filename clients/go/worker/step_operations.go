@@ -1,5 +1,11 @@
-// Implements the steps, sleeps, waits, calls and patches of one execution of a handler: it names their journal entries, waits for those,
-// and tries steps again. It also decides what becomes of the handler's outcome.
+// Implements the durable operations (steps, sleeps, waits and calls) of one execution, which is one call of a handler. Each has an entry in
+// the job's journal, the broker's record from which a replay of the handler gets earlier results. This file names the entries, waits for
+// them, retries steps, and decides what becomes of the handler's outcome.
+//
+// A "branch" is the handler's goroutine, or one of All or Race. Only one runs at a time: it "has the turn". An "unread" entry is a recorded
+// one that the handler has not asked for yet. A "patch" (Patched) guards a change of the code. An "undo" is the compensation of a step,
+// which a replay collects when the run is canceled or fails for good. An "old journal" (r.old is not nil) was begun by an earlier SDK
+// release, whose rules differ.
 
 package worker
 
@@ -34,7 +40,8 @@ func isPatch(key entryKey) bool {
 	return key.kind == stepKind && strings.HasPrefix(key.name, patchPrefix)
 }
 
-// unfit marks a problem that a worker with other code or another codec may not have. The run is then handed back to the broker.
+// unfit marks a problem that a worker with other code or another codec may not have. The run is then handed back: the broker offers it to
+// other workers, which uses no attempt.
 func unfit(problem error) error {
 	if problem == errReplay || variables.MayPass(problem) {
 		return problem
@@ -78,7 +85,7 @@ func (r *execution) operate(ctx context.Context, kind millracepb.EntryKind, name
 	return operation{branch: b, beganAfter: r.given, decides: b.isSingle}, nil
 }
 
-// refuseUnlessOld is for a mistake that an old journal may already have.
+// refuseUnlessOld refuses a mistake, except in an old journal: earlier releases allowed it, so such runs must be able to finish.
 func (r *execution) refuseUnlessOld(problem error) error {
 	if r.old == nil {
 		return r.refuseLocked(problem)
@@ -94,7 +101,7 @@ func (r *execution) take(kind millracepb.EntryKind, name string) entryKey {
 	return key
 }
 
-// ask notes that the handler knows of an entry, and reports whether that was unread.
+// ask records that the handler has asked for an entry. It reports whether the entry was unread until now, and so is already at the broker.
 func (r *execution) ask(key entryKey) bool {
 	wasUnread := r.unread[key]
 	delete(r.unread, key)
@@ -102,7 +109,7 @@ func (r *execution) ask(key entryKey) bool {
 	return wasUnread
 }
 
-// await gives up the turn until the request has its result. The journal is locked.
+// await blocks the calling branch until the request has its result, and lets other branches run meanwhile. The journal is locked.
 func (r *execution) await(q *request) error {
 	for _, entry := range q.entries {
 		entry.Name, entry.Occurrence = q.key.name, q.key.occurrence
@@ -204,7 +211,8 @@ func (r *execution) runTry(ctx context.Context, q *request) {
 	beganAt, thrown := time.Now(), errors.New("the step called runtime.Goexit")
 	defer func() {
 		if deadline, hasDeadline := r.ctx.Deadline(); hasDeadline && !time.Now().Before(deadline) {
-			// The timer of the step's context may be the first. The task's timeout is no failure of the step.
+			// The attempt has timed out, but the step's context may have noticed first. Wait for the attempt's, so that the timeout is not
+			// recorded as a failure of the step.
 			<-r.ctx.Done()
 		}
 		entry, problem := writeGuarded(func() (*millracepb.StepEntry, error) { return r.entryOfTry(q, result, thrown) })
@@ -216,13 +224,13 @@ func (r *execution) runTry(ctx context.Context, q *request) {
 		q.abort()
 		switch {
 		case q.isAborted, r.ctx.Err() != nil:
-			// A step that obeys its context may return half of its work.
+			// A step that was aborted may return a partial result, so nothing is recorded.
 		case problem != nil:
 			r.end(refusal(fmt.Errorf("the result of %s cannot be stored: %w", q.key, problem)))
 		default:
 			entry.DurationMs, q.thrown = time.Since(beganAt).Milliseconds(), thrown
-			// The variables are read only when the job is delivered. The next try must see this step's checkpoint, and the next step must
-			// not, so both need a new execution.
+			// The handler's variables change only when the job is delivered. A retry of this step must see its checkpoint, and the next
+			// step must not, so both need a new delivery.
 			r.needsReplay = r.needsReplay || r.seesCheckpoint || (r.journal.held.hasStepCheckpoint.Load() && entry.Failure != nil)
 			if written := q.stamp(stepEntry(q.key, entry)); r.old != nil && entry.Failure != nil && entry.Value != retriedMark {
 				r.old.withhold(q, written)
@@ -291,7 +299,7 @@ func (r *execution) open(ctx context.Context, kind millracepb.EntryKind, name st
 	return q.result, err
 }
 
-// messages returns those that the request can take.
+// messages describes the messages that the request can take, if it is a wait.
 func (q *request) messages() (messages []string) {
 	for _, entry := range q.entries {
 		if wait := entry.GetWait(); wait != nil {
@@ -304,7 +312,7 @@ func (q *request) messages() (messages []string) {
 	return messages
 }
 
-// outcomesOf reads the outcomes of a fan-out's children. The branch keeps the turn, so no other gets a result meanwhile.
+// outcomesOf reads the outcomes of the children of a CallAll. The branch keeps the turn, so no other gets a result meanwhile.
 func (r *execution) outcomesOf(result *millracepb.JournalEntry) ([]*millracepb.JournalEntry, error) {
 	if result.Failure != nil {
 		return nil, r.decode(keyOf(result), result, nil)
@@ -341,7 +349,8 @@ func (r *execution) patched(ctx context.Context, name, marker string) (bool, err
 	case len(r.unread) > 0 || r.isUndoing:
 		marker = oldWayMarker
 	default:
-		// After an interruption, a step of the old code may have run without leaving an entry, so the run stays with the old code.
+		// After an interruption such as a lost lease, a step of the old code may have run without leaving an entry. So the run stays with
+		// the old code, unless the handler has received a new result since (given > replayed).
 		if !isDeprecated && r.given <= r.replayed && brokerHeader(r.journal.held.wire, interruptedHeader) != "" {
 			marker = oldWayMarker
 		}
@@ -369,14 +378,15 @@ func (r *execution) refuseLocked(problem error) error {
 			r.journal.held.warnOfDroppedStep()
 		}
 	case r.isUndoing && len(r.undos.missing) == 0 && !(r.isBusy && isBranchGoroutine()):
-		// Once all undos are known, only their own code can end the run.
+		// The replay has collected every undo, so the handler is not needed any more, and its mistakes are ignored. Only a mistake inside a
+		// running undo (isBusy) still counts.
 	case len(r.unasked()) > 0 && !r.isBusy:
 		r.end(unfit(problem))
 	default:
 		r.end(refusal(problem))
 	}
 	if b == nil {
-		// A step that has ignored the error must not count.
+		// The caller may be the code of a step, which could ignore the error and return. Its result must not be recorded.
 		r.abortSteps(func(q *request) bool { return q.step.undo == nil })
 		r.advance()
 		return cmp.Or(r.stop, fmt.Errorf("%w: %v", errHalted, problem))
@@ -455,7 +465,9 @@ func (r *execution) handlerEnded(hasResult bool, err error) {
 	}
 }
 
-// admitCheckpoint reports whether a checkpoint is to be saved. It takes one of a running step as that step's own position.
+// admitCheckpoint reports whether to save a checkpoint, which changes the variables that the job is next delivered with. That is safe
+// before the first operation, and inside a step that runs alone, where it holds that step's progress. Between steps, it could send a replay
+// another way.
 func (r *execution) admitCheckpoint() (bool, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
@@ -489,7 +501,7 @@ func (r *execution) dryProblem(returned error) error {
 	return nil
 }
 
-// needsInput reports whether a call of this name would be sent now. The journal is locked.
+// needsInput reports whether the next call of this name is new, so that its input will be sent to the broker. The journal is locked.
 func (r *execution) needsInput(name string) bool {
 	r.readJournal()
 	key := r.next(callKind, name)

@@ -1,6 +1,9 @@
-// Parks a job whose handler only waits: its lease ends, and the broker offers it again when an entry settles. To save that replay, a
-// handler with a long journal first "stays": the broker holds the parking write for a moment, while the handler lends its slot to other
-// jobs. All of it runs with the journal locked.
+// Parks a job whose handler only waits for a durable sleep, message or call. The lease ends, and the broker offers the job again when one
+// of these "settles" (has its result). The handler is then replayed from the top with the results in its journal, the broker's record of
+// them.
+//
+// To save that replay, a handler with a long journal first "stays" in memory: the broker delays its answer to the parking write for a
+// moment, while the handler lends its concurrency slot to other jobs. All of this runs with the journal locked.
 
 package worker
 

@@ -1,5 +1,6 @@
-// Runs the undos of a run that was canceled or has failed for good. The journal says which steps and calls have an undo, but not its
-// code, so the handler is first replayed until it has passed each of these functions again.
+// Runs the undos (saga compensations) of a run that was canceled or has failed for good. The job's journal, the broker's record of its
+// steps and calls, says which of them have an undo, but cannot hold the code. So the handler is first replayed with the recorded results,
+// until it has supplied each of these functions again.
 
 package worker
 
@@ -27,7 +28,7 @@ const namedUndosMax = 10
 //
 // The handler is replayed first, until it has the results of these steps. If it then returns, its deferred calls precede the undos.
 //
-// T is the type of the step's result. It needs a job that is no task of a process.
+// T is the type of the step's result. Undos work only in enqueued jobs, not in the tasks of a process.
 func StepUndo[T any](undo func(ctx context.Context, id string, result T) error) StepOption {
 	run := func(ctx context.Context, id string, decode func(target any) error) error {
 		var result T
@@ -67,8 +68,8 @@ type pendingUndo struct {
 	run    func(ctx context.Context) error
 }
 
-// undos has the entries to undo by their positions. They are missing until the replayed handler has made them. Then a function lists
-// the undos of each in their original order, which may need a call to the broker.
+// undos tracks the entries that need an undo, by their positions. An entry is in missing until the replayed handler supplies its undo. It
+// then moves to noted, as a function that lists its undos in their original order, which for a CallAll needs a call to the broker.
 type undos struct {
 	missing map[int]bool
 	noted   map[int]func() ([]pendingUndo, error)
@@ -199,7 +200,8 @@ func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
 		}
 		beganAt := time.Now()
 		_, err := e.callGuarded(context.WithoutCancel(step.ctx), step.timeout, func(ctx context.Context) (any, error) {
-			// Tells an operation in this code from one in a goroutine that the handler has left behind.
+			// The mark distinguishes a step or wait inside the undo, which is an error, from one in a goroutine that the handler has left
+			// behind.
 			defer markBranchGoroutine()()
 			return nil, step.run(ctx)
 		})
@@ -213,8 +215,8 @@ func (e *execution) runUndos(write func(*millracepb.NewEntry) error) error {
 	return cmp.Or(write(undoEntry(undoneKey)), errReplay)
 }
 
-// undoFailed deals with the first of the undos that are due. The journal counts the tries of a step that has its own attempts. Any
-// other undo uses those of the job.
+// undoFailed handles the failure of due[0]. If its step has its own attempts, the undo gets as many tries, which are counted in the
+// journal. Any other failed undo uses an attempt of the job.
 func (e *execution) undoFailed(due []pendingUndo, thrown error, write func(*millracepb.NewEntry) error) error {
 	j, step := e.journal, due[0]
 	if errors.As(thrown, new(*BPMNError)) {

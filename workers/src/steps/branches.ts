@@ -1,4 +1,7 @@
-/** Tracks which operations of a handler run side by side in `ctx.all` or `ctx.race`, and which waits the handler may have abandoned. */
+/**
+ * Tracks which durable operations of a handler run side by side in `ctx.all` or `ctx.race`, and which waits for a message the handler may
+ * have abandoned. The broker records each operation as an entry of the job's journal. An entry "settles" when its result is known.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { NewJournalEntry } from '@millrace/client';
 import type { Opening } from './entries.ts';
@@ -8,7 +11,7 @@ import type { OperationPromise } from './operation-promise.ts';
 export interface Branch {
   /** The same object for all operands. `race` is the name of a race in the journal. */
   readonly group: { readonly race?: string };
-  /** The operand is one operation, and no function. */
+  /** The operand is a single operation rather than a function, so that operation's last entry decides a race. */
   readonly isPlain: boolean;
   /** Another operand has won its race, or has failed its `ctx.all`. The branch gets no further result. */
   isLost: boolean;
@@ -19,19 +22,19 @@ export interface Operation {
   readonly promise: OperationPromise;
   /** How many settled entries the handler had been given when it made the call. */
   readonly beganAfter: number;
-  /** The outermost first. */
+  /** The branches that the operation is inside, the outermost first. */
   branches: readonly Branch[];
-  /** The handler has not made this operation. It records that a function in a race has ended, which decides the race. */
+  /** Set on an operation that the SDK adds to record that a function in a race has ended, which decides the race. */
   readonly isEnd?: boolean;
-  /** Undefined for a step. */
+  /** The sleep, wait or call that is sent to the broker. Undefined for a step, which runs in the worker. */
   opening?: Opening;
   hasSettled?: boolean;
 }
 
-/** A process whose handlers have no branches never turns the storage on. */
+/** Carries the current branches across `await`. It is enabled on first use, so handlers without branches do not pay for it. */
 const storage = new AsyncLocalStorage<{ readonly owner: object; readonly branches: readonly Branch[] }>();
 
-/** The branches of this execution that the calling code is in. */
+/** The branches that the calling code is inside. `owner` identifies the call of the handler, so that those of another job do not count. */
 export function currentBranches(owner: object): readonly Branch[] {
   const store = storage.getStore();
   return store?.owner === owner ? store.branches : [];
@@ -45,7 +48,10 @@ export const hasLost = ({ branches }: Pick<Operation, 'branches'>): boolean => b
 
 export const hasLostRace = ({ branches }: Operation): boolean => branches.some(({ isLost, group }) => isLost && group.race !== undefined);
 
-/** The races of one of an operation's entries. `isFinal`: the operation ends with this entry. */
+/**
+ * The `race` field for an entry of this operation: the races around it, and whether the entry decides the innermost one. `isFinal` is false
+ * for entries that do not end the operation, such as a failed try that will be retried.
+ */
 export function raceOf({ branches, isEnd }: Operation, isFinal: boolean): NewJournalEntry['race'] {
   const names = branches.flatMap(({ group }) => group.race ?? []);
   const last = branches.at(-1);
@@ -95,8 +101,8 @@ export class PendingOperations {
   }
 
   /**
-   * Forgets the operations that have lost. The broker has not closed those in `unwithdrawn`, so they may still take a message: they are of
-   * a failed `ctx.all`, or had begun before the code put them into a race.
+   * Forgets the operations of lost branches. Those in `unwithdrawn` are still open at the broker, so they may yet take a message: they
+   * belong to a failed `ctx.all`, or were sent before a change of the code put them into a race.
    */
   deleteLosers(unwithdrawn: readonly Operation[]): void {
     for (const operation of unwithdrawn) this.#suspect(operation);

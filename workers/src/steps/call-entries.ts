@@ -1,5 +1,7 @@
 /**
- * Checks the arguments of `call`, `callAll` and `restart`, and makes journal entries of them. Each function throws for an invalid argument.
+ * Checks the arguments of `ctx.call`, `ctx.callAll` and `ctx.restart`, and turns them into entries for the job's journal, the broker's
+ * record of the handler's durable operations. An entry asks the broker to start child jobs or a process, or to begin the run (an enqueued
+ * job) anew. Each function throws for an invalid argument.
  */
 import { crc32 } from 'node:zlib';
 import type { EnqueueOptions, JobDefinition } from '@millrace/client';
@@ -26,12 +28,12 @@ const optionNames: NamesOf<ChildOptions> = {
   timeout: true,
   key: true,
 };
-/** These choose the partition of a run, but a called run is on that of its caller. */
+/** Options of `enqueue` that a call refuses. They choose the partition of a run, but a child always lives on its caller's partition. */
 const ONLY_OF_ENQUEUE = ['id', 'sequence', 'ifExists', 'debounce', 'maxDebounce', 'keepId'] as const;
 
 const msOf = (time: Duration | undefined): number | undefined => (time === undefined ? time : safe(durationMs(time)));
 
-/** `tenantId` is that of the calling job, and `onExhausted` the default of its journal. */
+/** `tenantId` is that of the calling job. `onExhausted` applies to a child job unless its options or its definition say otherwise. */
 export function callOf(
   target: object,
   variables: object | undefined,
@@ -46,7 +48,10 @@ export function callOf(
   return { kind: 'call', processId: called, variables: encodeVariables(variables), hasUndo: hasUndo(undo) };
 }
 
-/** A checksum would let the broker guess sealed inputs, so `isSealed` leaves it out. */
+/**
+ * The entry has a checksum of the inputs, by which a replay of the handler notices that they have changed. If a codec encrypts values
+ * (`isSealed`), the checksum is left out, because it would let the broker guess them.
+ */
 export function callAllOf(
   target: string | object,
   given: unknown,
@@ -81,7 +86,7 @@ function withSortedKeys(value: unknown): string {
   return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${withSortedKeys(member)}`).join(',')}}`;
 }
 
-/** A job, or the id of a process. */
+/** Returns the definition of the job that `target` names, or the id of the process. */
 function calledBy(target: object): Definition | string {
   if (isDefinition(target)) return target;
   const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };

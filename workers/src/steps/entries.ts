@@ -1,4 +1,8 @@
-/** Checks the arguments of steps, sleeps and waits, and makes journal entries of them. Each function throws for an invalid argument. */
+/**
+ * Checks the arguments of a handler's durable steps, sleeps and waits, and turns them into entries for the job's journal. The journal is
+ * the broker's record of these operations: when the handler runs again (a replay), it gets their results from there. Each function throws
+ * for an invalid argument.
+ */
 
 import { type NewJournalEntry, parseDuration } from '@millrace/client';
 import { checkNames, encodeVariables, exponentialBackoffMs, type NamesOf, stringifyJson } from '@millrace/client/internal';
@@ -11,7 +15,7 @@ import { byCodePoint, entryName, PATCH_PREFIX, receiveName, shown } from './name
 import type { KeyOption, PatchOptions, ReceiveOptions, StepOptions, UndoOption, WaitOptions } from './steps.ts';
 
 type Without<Entry, Name extends string> = Entry extends unknown ? Omit<Entry, Name> : never;
-/** A sleep, wait or call before it has its name. */
+/** The new entry of a sleep, wait or call, before its name and its occurrence (which use of that name it is) are added. */
 export type Opening = Without<Exclude<NewJournalEntry, { readonly kind: 'step' }>, 'name' | 'occurrence'>;
 
 const stepOptionNames: NamesOf<StepOptions & UndoOption> = { attempts: true, backoff: true, key: true, timeout: true, undo: true };
@@ -20,7 +24,7 @@ const waitOptionNames: NamesOf<WaitOptions> = { correlationKey: true, timeout: t
 /** How a step is repeated and undone. */
 export interface Tries {
   readonly attempts: number;
-  /** The step names its `attempts` itself. */
+  /** The step's options set `attempts`, so the number is not inherited from the job. */
   readonly hasOwnAttempts?: boolean;
   readonly timeoutMs?: number | undefined;
   readonly undo?: UndoOption['undo'];
@@ -28,12 +32,12 @@ export interface Tries {
   pauseMs(failures: number): number;
 }
 
-/** A label is part of the name of an entry. */
+/** Longest label of an operand of `ctx.race`. It becomes part of an entry's name, whose length is limited. */
 const LABEL_LENGTH_MAX = 200;
 
 export const SINGLE_TRY: Tries = { attempts: 1, pauseMs: () => 0 };
 
-/** `ofJob` applies to a step without `attempts`. Default: one try. */
+/** Reads a step's options. A step without `attempts` inherits attempts and backoff from `ofJob`, or else has one try. */
 export function triesOf(code: unknown, given: (StepOptions & UndoOption) | undefined, ofJob?: StepOptions): Tries {
   if (typeof code !== 'function') throw new TypeError(`Expected a function, such as () => send(mail), but got ${shown(code)}`);
   if (given === undefined && ofJob === undefined) return SINGLE_TRY;
@@ -59,7 +63,7 @@ export function triesOf(code: unknown, given: (StepOptions & UndoOption) | undef
   };
 }
 
-/** The value for the field of an entry, which is left out unless it is true. Throws unless `undo` is a function or undefined. */
+/** The `hasUndo` field of an entry, which is left out unless it is true. Throws unless `undo` is a function or undefined. */
 export function hasUndo(undo: unknown): true | undefined {
   if (undo === undefined) return undefined;
   if (typeof undo === 'function') return true;
@@ -97,7 +101,7 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
   return { kind: 'wait', messageName: message, correlationKey, timeoutMs: timeout === undefined ? undefined : remainingMs(timeout) };
 }
 
-/** The name of its entry does not depend on the order of the names. */
+/** The name and the entry of a `ctx.receive`. The message names are sorted, so reordering them in the code does not break a replay. */
 export function receiveOf(given: string | readonly string[], options: ReceiveOptions = {}): readonly [name: string, opening: Opening] {
   checkNames('options of receive', options, { timeout: true, key: true });
   const names = [...new Set([given].flat())];
@@ -108,7 +112,7 @@ export function receiveOf(given: string | readonly string[], options: ReceiveOpt
   return [entryName('receive', receiveName(names)), { kind: 'wait', messageName: '', correlationKey: '', names, timeoutMs }];
 }
 
-/** The name of the marker of a patch. */
+/** The name of the entry that records the answer of `ctx.patched`, which guards a change of the handler's code. */
 export function patchOf(name: string, options: PatchOptions = {}): string {
   checkNames('options of patched', options, { key: true, deprecated: true });
   return entryName('patch', PATCH_PREFIX + entryName('patch', name, options.key));
@@ -130,7 +134,7 @@ export function remainingMs(time: Duration): number {
   return safe(Math.max(0, parseDuration(time)));
 }
 
-/** Like {@link remainingMs}. `forTime` says what to pass for a point in time. */
+/** Like {@link remainingMs}, but refuses a number that looks like a timestamp. `forTime` tells the user what to pass instead. */
 export function delayMs(time: Duration, forTime: string): number {
   if (typeof time === 'number' && time > PLAUSIBLE_MS_MAX)
     throw new RangeError(

@@ -1,10 +1,15 @@
 /**
- * Drives one execution (one call) of a handler over the journal of its job. The handler's steps, sleeps, waits and calls arrive here as
- * requests. A request whose entry has settled gets that entry, in the order of the journal, so that each replay goes the same way. The
- * others are written to the broker or, if they are steps, run.
+ * The step machine: drives one execution (one call) of a handler over its job's journal, the broker's record of the handler's steps,
+ * sleeps, waits and calls. These arrive here as requests. If a request's entry has "settled" (its result is known), the handler gets that
+ * result, in the order of the journal, so that each replay goes the same way. Other requests are written to the broker or, if they are
+ * steps, run. A job that only waits is "parked": its lease ends, and the broker delivers it again when an entry settles.
  *
- * The machine acts only while the handler is idle, and takes one action at a time. It stops a handler by never settling its promises. The
- * rules are in docs/reference/steps.md, "Rules".
+ * The machine acts only while the handler is idle, and takes one action at a time. It stops a handler by never settling its promises. If
+ * the handler does not ask for every recorded entry, its code has changed, and the run is "handed back": the broker offers it to other
+ * workers, which uses no attempt.
+ *
+ * An "undo" is the compensation of a step, which runs if the run is canceled or fails for good. A "patch" (`ctx.patched`) guards a change
+ * of the code. An "old journal" (`old`) was begun by an earlier SDK release, whose rules differ. See docs/reference/steps.md, "Rules".
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
@@ -42,7 +47,7 @@ export type Request = { readonly operation: Operation; readonly onSettled: (entr
 interface StepRequest {
   readonly entry: Identity;
   readonly hasUndo: boolean;
-  /** Runs the try. Resolves with undefined if its result was refused. */
+  /** Runs one try of the step's code. Resolves with undefined if its result cannot be stored, which ends the execution. */
   readonly run: (signal: () => AbortSignal) => Promise<StepEntry | undefined>;
 }
 
@@ -59,7 +64,10 @@ export class Execution {
   readonly #waiting = new Map<string, Request>();
   /** The waiting requests that are new to the journal, and have been neither sent nor started. */
   #new: Request[] = [];
-  /** Steps with an undo that start once the broker has confirmed their start mark. The mark tells it that they may have had an effect. */
+  /**
+   * Steps with an undo that are about to start. The broker must first confirm a "start mark" for each, so that it knows that the step may
+   * have had an effect even if its result never arrives.
+   */
   #marked: Step[] = [];
   /** The entry whose failure the handler has thrown, until it is sent. A manual retry repeats that step if nothing began after it. */
   #failed: Identity[] = [];
@@ -74,7 +82,10 @@ export class Execution {
   #seen = 0;
   /** How many settled entries the journal had when this execution began. */
   readonly #replayedCount: number;
-  /** The handler's variables may hold a checkpoint of a step, which the next step must not see. That takes a new execution. */
+  /**
+   * The handler's variables may include a checkpoint (saved progress) of a step. The next step must not see it, and only a new delivery of
+   * the job replaces the variables.
+   */
   readonly #seesCheckpoint: boolean;
   #activeAtMs: number;
   /**
@@ -95,6 +106,7 @@ export class Execution {
   #hasEnded = false;
   /** The position in the journal up to which the handler has received entries. */
   receivedCount = 0;
+  /** The replay is over: the handler now does what no earlier execution has done. */
   isPastJournal: boolean;
   readonly undoing: Undoing | undefined;
   readonly old: OldJournal | undefined;
@@ -115,7 +127,7 @@ export class Execution {
     for (const entry of journal.open) this.#unread.add(entry);
     journal.onChange = this.#onChange;
     this.#stopListening = whenAborted(ctx, (reason) => {
-      // A step that obeys its signal may return half of its work.
+      // A step that obeys its signal may return a partial result, so the results of aborted steps are not written.
       this.#abortSteps(() => true, reason);
       this.#stopped.abort(reason);
       this.#marked = [];
@@ -132,6 +144,7 @@ export class Execution {
     return this.#unread.isEmpty || this.#onlyAddsItems ? 'running' : 'mismatched';
   }
 
+  /** In an old journal, a loop may visit its items in another order. A new item may then start although entries are unread. */
   get #onlyAddsItems(): boolean {
     const { old } = this;
     return old !== undefined && this.#waiting.size > 0 && this.#waiting.values().every(({ entry }) => old.isFurtherItem(entry));
@@ -160,7 +173,8 @@ export class Execution {
     if (stored?.value === OLD_WAY && isDeprecated && !this.undoing) this.refuse(refusalOf('the run', NEEDS_OLD_WAY), true);
     if (stored) return stored.value !== OLD_WAY;
     if (!this.#unread.isEmpty || this.undoing) return false;
-    // After an interruption, a step of the old code may have run without leaving an entry, so the run must stay with the old code.
+    // After an interruption such as a lost lease, a step of the old code may have run without leaving an entry, so the run must stay with
+    // the old code.
     const isOld = this.#journal.isInterrupted && this.receivedCount <= this.#replayedCount && !isDeprecated;
     this.#unsent.push({ ...marker, ...(isOld && { value: OLD_WAY }), beganAfter: this.receivedCount });
     return !isOld;
@@ -168,8 +182,8 @@ export class Execution {
 
   /**
    * Cleans up after the branches that have lost a `ctx.race`, or whose `ctx.all` has failed. Their new requests are dropped. After a race,
-   * their waits are also forgotten, and their steps without an undo aborted. Returns the losing operations that the broker has not
-   * withdrawn, which may still take a message.
+   * their waits are also forgotten, and their steps without an undo are aborted. Returns the losing operations that the broker has not
+   * closed, which may still take a message.
    */
   dropLosers(): Operation[] {
     for (const { entry, operation } of this.#new) if (hasLost(operation)) this.#waiting.delete(idOf(entry));
@@ -186,9 +200,10 @@ export class Execution {
    * the code may do better, so the run is handed back.
    */
   refuse(failure: FailOutcome, isUnfit = false): void {
-    // Once all undos are known, only their own code can end the run.
+    // The run is being undone, and the replay has collected every undo function. The handler is not needed any more, so its mistakes are
+    // ignored. Only a mistake inside an undo still counts.
     if (this.undoing?.isReady && !isInsideStep(this)) return this.#noteActivity();
-    // A step with another one inside would never end.
+    // A step whose code has made an operation waits for a promise that never settles, so the machine must not wait for running steps.
     if (isInsideStep(this)) this.#dropSteps(() => true);
     this.#end(failure, !this.undoing?.isReady && (isUnfit || !this.#unread.isEmpty));
   }
@@ -198,7 +213,8 @@ export class Execution {
     this.#hasHandlerEnded = true;
     if (this.undoing) return this.undoing.isReady ? this.#noteActivity() : this.#end(this.undoing.refusal(), true);
     if (!this.#unread.isEmpty && end.kind !== 'giveBack') {
-      // An error that may be transient uses an attempt. Any other end before all entries are read means that the code does not match.
+      // The handler has ended without asking for all entries. An error that may be transient only uses an attempt, and raises an incident
+      // after the last one. Any other end means that the code does not match the journal.
       const mayBeTransient = end.kind === 'fail' && end.retries !== 0 && !this.#unread.hasPatch;
       const thrown = end.kind === 'fail' ? `. The handler has failed: ${end.message}` : '';
       return mayBeTransient ? this.#end(asIncident({ ...end })) : this.#end(refusalOf('the run', this.#unread.describe() + thrown), true);
@@ -216,6 +232,7 @@ export class Execution {
     else this.#end(end);
   }
 
+  /** Ends this execution at once, because an interceptor has called the handler again. */
   supersede(): void {
     this.#parking = undefined;
     this.#abortSteps(() => true);
@@ -316,7 +333,8 @@ export class Execution {
     const { position, request } = this.#ready.at(-1) as { readonly position: number; readonly request: Request };
     const entry = journal.settled[position] as JournalEntry;
     const isLast = position >= this.#replayedCount - 1;
-    // A dry run of `checkReplay` stops here. The code behind the last entry may never have run, and may have effects outside of steps.
+    // `checkReplay` (the trial 'dry') only tests the code against a journal, and stops here. The code after the last entry may never have
+    // run, and may have effects outside of steps.
     if (isLast && this.#scope.stepRules.trial === 'dry' && journal.open.length === 0 && this.#unread.isEmpty)
       return this.#end(outcome.giveBack());
     if (entry.fanOut && !journal.outcomes.has(entry)) return journal.readOutcomes(entry);
@@ -329,14 +347,15 @@ export class Execution {
     if (this.old && !this.#new.some((one) => this.#waiting.has(idOf(one.entry)) && (one.run || one.entry.kind === 'call')))
       this.old.pass(position);
     this.#noteActivity();
-    // A fan-out that the end of the run has stopped is in the journal only for its undo. The handler goes on waiting for it.
+    // A `ctx.callAll` that was cut short by the end of the run has an entry only so that its finished children can be undone. The handler
+    // gets no result for it, and goes on waiting.
     if (this.undoing && entry.fanOut && entry.failure) this.#waiting.set(idOf(entry), request);
     else if (!hasLost(request.operation)) request.onSettled(entry);
   }
 
   /**
-   * Hands the run back unless the handler goes on soon. One that waits for no entry is busy with its own code, which only the timeout of
-   * its task limits.
+   * Hands the run back unless the handler goes on soon. A handler that waits for no entry is busy with its own code, so only the timeout of
+   * its task applies.
    */
   #handBackLater(refusal: () => FailOutcome): void {
     if (this.#waiting.size > 0) this.#cancelTimer = this.#scope.timing.after(UNREAD_MS_MAX, () => this.#end(refusal(), true));
@@ -429,8 +448,8 @@ export class Execution {
         .then((entry) => {
           if (journal.loneStep === step) journal.loneStep = undefined;
           if (!this.#running.delete(step)) return;
-          // The handler's variables are read only when the job is delivered. The next try must see this step's checkpoint, and the next
-          // step must not, so both need a new execution.
+          // The handler's variables change only when the job is delivered. A retry of this step must see its checkpoint, and the next step
+          // must not, so in both cases the job is first given back and replayed.
           journal.needsReplay ||= this.#seesCheckpoint || (journal.hasStepCheckpoint && entry?.failure !== undefined);
           if (entry && !controller.signal.aborted) this.#unsent.push(this.#stamped(entry, step.operation));
           this.#noteActivity();
@@ -464,7 +483,7 @@ export class Execution {
     const { end, isUnfit } = this.#ending as { readonly end: Outcome; readonly isUnfit?: boolean };
     if (this.old) ({ entries: this.#unsent, failed: this.#failed } = this.old.lastWrite(this.#unsent));
     if (this.#unsent.length + this.#failed.length > 0 && !this.#journal.refusal) return this.#write(false);
-    // After a signal the next attempt should not run beside code of this one. The worker limits that wait.
+    // After an abort, wait for the handler's own code too, so that the next attempt does not overlap with it. The worker limits that wait.
     const isInOwnCode = this.#stopped.signal.aborted && !this.#hasHandlerEnded && this.#waiting.size + this.#ready.length === 0;
     if (this.#running.size > 0 || isInOwnCode) return;
     if (!isUnfit || end.kind !== 'fail') return this.#finish(end);

@@ -1,6 +1,9 @@
 /**
- * One call of a handler. It adds the durable operations, `report` and `emit` to the context. The step machine is made only when the handler
- * uses an operation or has a journal, so plain jobs do not pay for it.
+ * One call of a handler. It adds the durable operations (`ctx.step`, `ctx.sleep` and so on), `report` and `emit` to the context.
+ *
+ * The broker records these operations in the job's journal, and a handler that runs again (a replay) gets the recorded results. The "step
+ * machine" (`Operations`) does that work. It is made only when the handler uses an operation or the job has a journal, so plain jobs do not
+ * pay for it.
  */
 
 import type { AttemptScope } from '../execution/attempt.ts';
@@ -46,7 +49,7 @@ function refuse(): never {
   throw new NonRetryable('Durable steps do not work in a batch handler. Use worker().task(type, handler) for this job type');
 }
 
-/** What the context of a batch has in place of steps. */
+/** The durable operations of a batch handler's context. They all throw, because a journal belongs to a single job. */
 export const noSteps: StepMembers = {
   step: refuse,
   sleep: refuse,
@@ -84,9 +87,11 @@ export class HandlerRun {
   readonly #members: StepMembers & Reports & Emits & Pick<DurableCalls, 'checkpoint'>;
   #steps: Operations | undefined;
   #handlerEnd: Outcome['kind'] | undefined;
-  /** Gets the outcome of a handler that waits or has used steps. Only the first call counts. */
+  /**
+   * Is called with the final outcome. With steps, that may be later than the handler's return, or without one. Only the first call counts.
+   */
   onEnd: (end: Outcome) => void = ignore;
-  /** Undefined in a pipeline, until {@link withSteps} is called. */
+  /** Is called when the step machine ends the execution. Undefined in an RxJS pipeline until {@link withSteps} enables steps. */
   #onStepsEnd: (() => void) | undefined;
 
   constructor(job: Job, ctx: JobContext, scope: AttemptScope, isPipeline: boolean) {
@@ -134,7 +139,7 @@ export class HandlerRun {
     return this.#steps?.isPastJournal;
   }
 
-  /** What an old journal has allowed the handler, and a new run would be refused for. */
+  /** For `checkReplay`: a mistake of the handler that is tolerated only because an earlier SDK release began this journal. */
   get newRunProblem(): string | undefined {
     return this.#steps?.newRunProblem;
   }
@@ -157,8 +162,8 @@ export class HandlerRun {
   }
 
   /**
-   * The context for the handler, with the durable operations added. Members of the same names that an interceptor has added are kept. It is
-   * the interceptors' own object, unless an earlier call of the handler may still use that.
+   * The context for the handler, with the durable operations added. Members of the same names that an interceptor has added are kept. The
+   * interceptors' object is extended in place, unless it is frozen or an earlier call of the handler may still use it. Then it is copied.
    */
   context(): JobContext {
     const given = this.#ctx as JobContext & { -readonly [Name in (typeof NAMES)[number]]?: unknown };
@@ -211,7 +216,10 @@ export class HandlerRun {
     return this.#ended(this.outcomeOfThrow(error));
   }
 
-  /** Calls the handler of a pipeline. That of a parked job never returns, and would block an operator that awaited it directly. */
+  /**
+   * Calls the handler of a pipeline, and also resolves when the step machine ends the execution. A handler whose job goes back to the
+   * broker to wait never returns, and would block an RxJS operator that awaited it directly.
+   */
   withSteps(handler: () => Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {
       let hasEnded = false;
@@ -230,11 +238,12 @@ export class HandlerRun {
   outcomeOfThrow(thrown: unknown): Outcome {
     const error = readable(thrown);
     const end = this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error);
-    // A worker with the codec can go on from the journal, so nothing is undone.
+    // This worker lacks the codec for a value. A worker that has it can go on from the journal, so the run gets an incident instead of
+    // ending and undoing its steps.
     return isUnopened(error) && (this.hasSteps || this.#scope.isReplay) ? asIncident(end) : end;
   }
 
-  /** During a replay, output outside of steps is dropped: it was stored before the entries that follow it. */
+  /** During a replay, output outside of steps is dropped, because an earlier call of the handler has already stored it. */
   async #emit(name: string, data: object = {}): Promise<void> {
     const [scope, output, found] = [this.#scope, checkedOutput(name, data, this.#scope.codec), currentTry()];
     const step = found?.id.startsWith(`${this.#job.id ?? this.#job.key}:`) ? found : undefined;

@@ -1,4 +1,8 @@
-/** Tells whether the code that runs belongs to a step. A process whose handlers have no steps never turns the storage on. */
+/**
+ * Tells whether the calling code runs inside a durable step (`ctx.step`), and in which one. A step's code is skipped once its result is
+ * recorded, so it must not make durable operations of its own. The `AsyncLocalStorage` is enabled on first use, so handlers without steps
+ * do not pay for it.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 export const NESTED = 'It is inside a step, whose code a replay skips. Move it out, or make the outer step a plain function';
@@ -24,13 +28,13 @@ const named = {
     try {
       return await storage.run(step, code, argument);
     } finally {
-      // A connection that the step has opened keeps its context.
+      // Callbacks of a connection that the step has opened keep this context after the step has ended. They must not count as inside it.
       step.run = undefined;
     }
   },
 };
 
-/** Calls the code of a step of this run of a handler. */
+/** Calls the code of a step. `run` identifies the call of the handler that the step belongs to. */
 export const runAsStep: (typeof named)['millrace.step'] = named['millrace.step'];
 
 export function isInsideStep(run: object): boolean {

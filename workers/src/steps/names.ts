@@ -1,4 +1,10 @@
-/** The names of entries. A key is part of the name, so brokers, codecs and other workers need not know about keys. */
+/**
+ * Names the entries of a job's journal, the broker's record of the handler's durable steps, sleeps, waits and calls. An entry is identified
+ * by its kind, its name and its occurrence, which counts the uses of that name from 1.
+ *
+ * In a loop, the handler passes a key for each item. It becomes part of the name, as in `pay[7]`, so brokers, codecs and other workers need
+ * not know about keys. Names that begin with `millrace:` are those of the SDK's own entries.
+ */
 import { createHash } from 'node:crypto';
 import type { JournalEntry } from '@millrace/client';
 
@@ -6,19 +12,19 @@ export type Identity = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
 
 /** Longest name of an entry, in UTF-16 units. */
 const NAME_LENGTH_MAX = 256;
-/** Begins the name of the step that records a true answer of `patched`. */
+/** Begins the name of the entry that records the answer of `ctx.patched`, which guards a change of the handler's code. */
 export const PATCH_PREFIX = 'millrace:patch:';
-/** The value of such a step for a deprecated patch. A handler need not ask for that entry. */
+/** That entry's value for a deprecated patch, whose old code is gone. A replay need not ask for it, so the call can later be deleted. */
 export const DEPRECATED_PATCH = '"deprecated"';
-/** The value of such a step for a false answer, which is recorded only after an interruption. A handler need not ask for it either. */
+/** That entry's value for the answer false, which is recorded only after an interrupted attempt. A replay need not ask for it either. */
 export const OLD_WAY = 'false';
-/** Ends the lease token of an outcome while a step has run that has no entry. */
+/** Is appended to the lease token of an outcome, to tell the broker that a step has begun whose result is not in the journal. */
 export const CUT_OFF_SUFFIX = '+interrupted';
-/** Tells the broker that steps with an undo follow. */
+/** The entry that tells the broker that steps with an undo (a compensation) follow, so a cancellation must let a worker run those. */
 export const UNDO_ANNOUNCED = { kind: 'step', name: 'millrace:undo', occurrence: 1 } as const;
-/** The broker adds it when it ends a run whose job a worker has. */
+/** The entry by which the broker tells the worker that holds a job that the job's run is ending and must be undone. */
 export const UNDO_WANTED = { kind: 'step', name: 'millrace:undoing', occurrence: 1 } as const;
-/** Begins the name of an entry that no codec has opened. */
+/** Begins a name that is still encrypted, because no codec has decoded it. */
 export const SEALED_PREFIX = '<sealed>';
 export const RESTART_NAME = 'millrace:restart';
 
@@ -29,7 +35,7 @@ export const shown = (value: unknown): string =>
 const isName = (name: unknown): name is string =>
   typeof name === 'string' && name !== '' && name.length <= NAME_LENGTH_MAX && !/\p{Surrogate}/u.test(name);
 
-/** Throws for a name or key that cannot be. */
+/** Joins a name and an optional key as `name[key]`. Throws if either is invalid. */
 export function entryName(kind: string, name: unknown, key?: unknown): string {
   if (!isName(name))
     throw new TypeError(
@@ -57,7 +63,7 @@ export function followUpOf(name: string, what: string, position: number): Identi
   return { kind: 'step', name: start + suffix, occurrence: position + 1 };
 }
 
-/** The name of a receive. A hash stands for a list that is too long. */
+/** The name of the entry of a `ctx.receive` for these message names. A hash replaces a list that is too long. */
 export function receiveName(names: readonly string[]): string {
   const whole = `receive:${names.join(',')}`;
   return whole.length <= NAME_LENGTH_MAX ? whole : `receive:#${createHash('sha256').update(whole).digest('hex')}`;

@@ -1,7 +1,11 @@
 /**
- * Continues a journal of format 0, which SDKs of earlier releases have begun, for one execution of a handler. In that format names may
- * repeat, races have no entries, and a step is tried once: its failure is recorded only if the handler goes on after it, and otherwise the
- * job's next attempt runs the step again. See docs/reference/worker-protocol.md, "Old journals".
+ * The rules for continuing an "old journal": one of format 0, which an earlier SDK release has begun. A journal is the broker's record of a
+ * handler's durable steps, sleeps, waits and calls, from which a replay of the handler gets their results. One instance of this class
+ * serves one execution (one call) of the handler.
+ *
+ * In format 0, names may repeat, as in the rounds of a loop, and races have no entries. A step is by default tried once: its failure is
+ * recorded only if the handler goes on after it, and otherwise the job's next attempt runs the step again. A recorded failure cannot be
+ * deleted, so such a step runs again under another name, as a "rerun". See docs/reference/worker-protocol.md, "Old journals".
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { failureOf, isError } from '../job/errors.ts';
@@ -18,7 +22,7 @@ export const CHECKPOINT_BETWEEN_STEPS =
 
 const LOWERED_ATTEMPTS = 'Its last round had more tries than its attempts allow. Restore them until this run has ended';
 
-/** Says that the failure at this position has ended an attempt, so that the step runs again under another name. */
+/** The entry which says that the failure at this position has ended an attempt, so that its step gets a rerun. */
 const rerunMarkOf = (position: number) => ({ kind: 'sleep', name: 'millrace:rerun', occurrence: position + 1 }) as const;
 
 export const isFinalFailure = (entry: NewJournalEntry): entry is StepEntry =>
@@ -28,14 +32,16 @@ export class OldJournal {
   readonly #journal: Journal;
   readonly #unread: UnreadEntries;
   readonly #isDry: boolean;
-  /** The entries before this position are optional. */
+  /** The handler need not ask for the entries before this position. Their steps may have been removed from the code. */
   #passed = 0;
-  /** Final failures that the handler has got before the broker, with the positions at which a replay must find them. */
+  /** Final failures that the handler has received but that are not written yet, with the positions at which a replay must find them. */
   #unwritten = new Map<StepEntry, number>();
+  /** The same, for the failures in the latest write. */
   #written = new Map<StepEntry, number>();
-  /** The names of the failed steps that have a single try. */
+  /** The failures of steps with a single try, which can get a rerun, with the names of those steps. */
   readonly #rerunnable = new Map<Identity, string>();
   readonly #reruns: { readonly name: string; readonly position: number }[] = [];
+  /** `ctx.patched` has answered false, so the handler runs the code from before a change, which no new run reaches. */
   #isOnOldWay = false;
   /** The first thing that this journal allows, and that a new run of the handler would be refused for. */
   newRunProblem: string | undefined;
@@ -50,21 +56,21 @@ export class OldJournal {
     return this.#unwritten.size > 0;
   }
 
-  /** Whether a replay would get a caught failure at another place than this execution has. */
+  /** Whether a written failure has landed at another position than expected, so that a replay would get it in another order. */
   get isOutOfOrder(): boolean {
     const journal = this.#journal;
     return [...this.#written].some(([entry, at]) => journal.positionOf(idOf(entry)) !== at || !journal.settled[at]?.failure);
   }
 
-  /**
-   * Notes a mistake that only an old journal allows, for `checkReplay`. Behind a patch that has answered false, the code is one that no new
-   * run reaches.
-   */
+  /** Records a mistake that only an old journal allows, so that `checkReplay` can warn of it. Code that no new run reaches is exempt. */
   allow(problem: string): void {
     if (!this.#isOnOldWay) this.newRunProblem ??= problem;
   }
 
-  /** The handler has got the entry at this position. Earlier ones may be of removed steps, whose undo only a check asks for. */
+  /**
+   * The handler has received the entry at this position, so earlier ones become optional. Encrypted entries stay required, and in
+   * `checkReplay` (`isDry`) so do those with an undo.
+   */
   pass(position: number): void {
     for (; this.#passed < position; this.#passed += 1) {
       const entry = this.#journal.settled[this.#passed] as JournalEntry;
@@ -72,13 +78,16 @@ export class OldJournal {
     }
   }
 
-  /** A loop in another order may lead back to this position. The entries beyond it then lie ahead again. */
+  /** The handler has gone back to this position, as a loop in another order may. The later entries become required again. */
   returnTo(position: number): void {
     for (const entry of this.#journal.settled.slice(position, this.#passed)) this.#unread.add(entry);
     this.#passed = Math.min(this.#passed, position);
   }
 
-  /** A loop with keys may come in another order, so the unread entries of other items say nothing about this one. */
+  /**
+   * Whether an entry is a new item of a loop (`name[key]`) that the journal already has. It may start although entries of other items are
+   * unread, because the loop may visit its items in another order.
+   */
   isFurtherItem({ name }: Identity): boolean {
     const { base, key } = splitName(name);
     const { settled, open } = this.#journal;
@@ -87,14 +96,17 @@ export class OldJournal {
     return !isPassed && [...settled, ...open].some((entry) => splitName(entry.name).base === base);
   }
 
-  /** Only `true` is recorded. A `false` stays, because the later entries that show it stay. */
+  /** The answer of `ctx.patched`. Only true is recorded. The answer is false while later entries are unread, which holds in each replay. */
   takesPatch(marker: Identity): boolean {
     const isTaken = this.#positionOf(marker) !== undefined || (this.#unread.isEmpty && !this.#journal.isUndoing);
     this.#isOnOldWay ||= !isTaken;
     return isTaken;
   }
 
-  /** The entry that counts for a try: its own, or its last rerun. The handler may not need the clean-up of earlier ones. */
+  /**
+   * The entry that has the result of a try: its own, or that of its last rerun. What the handler did to clean up after an earlier failure
+   * becomes optional, since the rerun may succeed.
+   */
   latestOf(step: Identity): Identity {
     for (let latest = step; ;) {
       const position = this.#positionOf(latest);
@@ -106,8 +118,8 @@ export class OldJournal {
   }
 
   /**
-   * Rounds of a loop and tries of a step share one counter. Throws if the next round would get the entry of a further try of the round
-   * before.
+   * Rounds of a loop and tries of a step are numbered by one counter. If the step's `attempts` were lowered, a new round could take the
+   * entry of a retry of the round before for its own. This throws in that case.
    */
   checkRound(step: Identity, pause: Identity): void {
     const before = this.#journal.settled[this.#positionOf({ ...step, occurrence: step.occurrence - 1 }) ?? -1];
@@ -124,20 +136,23 @@ export class OldJournal {
     this.#rerunnable.set(failed, name);
   }
 
-  /** The handler gets a failure that the journal lacks. Unless it goes on, the next attempt of the job runs the step again. */
+  /** The handler gets this failure before it is written. Unless the handler goes on, the job's next attempt runs the step again. */
   withhold(entry: StepEntry): void {
     this.pass(this.#journal.settled.length);
     this.#journal.unrecorded.delete(idOf(entry));
     this.#unwritten.set(entry, this.#journal.settled.length + this.#unwritten.size);
   }
 
-  /** The handler has gone on after its failures, so each replay must get them. */
+  /** Writes the withheld failures: the handler has gone on after them, so each replay must get them too. */
   writeFailures(): void {
     [this.#written, this.#unwritten] = [this.#unwritten, new Map()];
     this.#journal.write([...this.#written.keys()], false);
   }
 
-  /** Undefined unless the error is that of a step which runs again. `entryOf` finds the entry of an error. */
+  /**
+   * The job's outcome if the handler has thrown the failure of a step that will run again, else undefined. `entryOf` finds the entry that
+   * an error came from.
+   */
   outcomeOfThrow(error: unknown, entryOf: (error: unknown) => Identity | undefined): Outcome | undefined {
     // Pools such as p-map go on after a failure, and throw all of them at their end.
     if (isError(error) && error.name === 'AggregateError' && 'errors' in error && Array.isArray(error.errors))
@@ -148,7 +163,7 @@ export class OldJournal {
       const end = outcomeOfError(error.cause);
       return end.kind === 'fail' ? { ...end, message } : end;
     }
-    // What followed the failure may have taken earlier steps back, so a person decides, and nothing is undone.
+    // The steps after the failure may have reverted earlier ones, so a rerun is not safe by itself. An incident lets a person decide.
     const remedy = 'The failure is in the journal, because another step followed it. A retry runs it again';
     if (!this.#rerun(entry)) return undefined;
     return asIncident(outcome.fail(`${message.replace(/\.$/, '')}. ${remedy}`, { retries: 0, cause: error }));

@@ -1,7 +1,10 @@
 /**
- * Implements `ctx.step`, `ctx.sleep`, `ctx.call` and the other durable operations for one execution of a handler. It checks their
- * arguments, names their journal entries, asks the `Execution` for those, and turns each entry into a result or an error. The rules are in
- * docs/reference/steps.md, "Rules".
+ * Implements `ctx.step`, `ctx.sleep`, `ctx.call` and the other durable operations for one execution (one call) of a handler. Each has an
+ * entry in the job's journal, the broker's record from which a replay of the handler gets earlier results. This file checks the arguments,
+ * names the entries, asks the `Execution` for them, and turns each into a result or an error.
+ *
+ * To "refuse" is to end the execution for a mistake of the handler, without an error that the handler could catch. An "old journal"
+ * (`#old`) was begun by an earlier SDK release, whose rules differ. See docs/reference/steps.md, "Rules".
  */
 import { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '@millrace/client';
@@ -107,7 +110,7 @@ export class Operations {
     return this.#guarded('a patch', () => {
       const name = patchOf(given, options);
       const marker = { kind: 'step', name, occurrence: 1, value: options?.deprecated ? DEPRECATED_PATCH : 'true' } as const;
-      // In an old journal, only the calls with a key share an answer.
+      // A run has one answer for each patch (a guarded change of the code). In an old journal, only the calls with a key share an answer.
       const known = this.#old && options?.key === undefined ? undefined : this.#patches.get(name);
       const answer =
         known ??
@@ -154,7 +157,7 @@ export class Operations {
           };
           ended.then(
             (value) => decide().then(() => resolve({ winner: label, value })),
-            // Any other error may be gone in the next attempt, so it must not decide the race for good.
+            // Only the failure of a step or call, or a BPMN error, decides the race. Any other error may not recur in the next attempt.
             (thrown: unknown) => {
               const error = readable(thrown) as Error;
               return this.#old || StepFailed.is(error) || BpmnError.is(error) ? decide(error).then(() => reject(error)) : reject(error);
@@ -165,7 +168,10 @@ export class Operations {
     });
   }
 
-  /** Returns whether a checkpoint is to be saved. One of a running step is that step's own position. */
+  /**
+   * Returns whether to save a checkpoint, which changes the variables that the job is next delivered with. That is safe before the first
+   * operation, and inside a step that runs alone, where it holds that step's progress. Between steps, it could send a replay another way.
+   */
   admitCheckpoint(): boolean {
     if (this.#old) return this.#admitOldCheckpoint();
     const inStep = this.#journal.loneStep !== undefined;
@@ -177,7 +183,8 @@ export class Operations {
 
   outcomeOfReturn(end: Outcome): Outcome {
     if (end.kind !== 'complete' && end.kind !== 'later') return end;
-    // An operation that was made since the handler was last idle, and has lost no race, belongs to a function that nobody awaits.
+    // Refuses a result if an operation was not awaited. That includes any operation that was made since the handler was last idle and has
+    // lost no race: it belongs to an async function that nobody awaits.
     const forgotten =
       [...this.#unawaited].find(({ isAwaited }) => !isAwaited) ?? [...this.#latest.values()].find((one) => !hasLost(one))?.promise;
     return forgotten ? refusalOf('the result', `The handler has returned, but it never awaited ${forgotten.label}. ${FORGOTTEN}`) : end;
@@ -187,7 +194,7 @@ export class Operations {
     const ofOld = this.#old?.outcomeOfThrow(error, (one) => this.#failures.get(one));
     if (ofOld) return ofOld;
     if (!StepFailed.is(error)) return NonRetryable.is(error) ? asFinal(outcomeOfError(error)) : outcomeOfError(error);
-    // The author may expect each attempt to repeat the earlier steps too, so the message says that it does not.
+    // The handler's author may expect a step's retries to repeat the earlier steps too, so the message says that they do not.
     const wasRetriedAlone = !this.#old && this.#hasStepResult && (this.#failures.get(error)?.occurrence ?? 1) > 1;
     const remedy = wasRetriedAlone ? '. Its attempts repeat no earlier step: for that, loop with keys, or retry the run with fromStep' : '';
     return asFinal(outcome.fail(`The step or call '${error.step}' failed: ${failureOf(error)}${remedy}`, { retries: 0, cause: error }));
@@ -203,7 +210,7 @@ export class Operations {
     this.#execution.supersede();
   }
 
-  /** A marker of an old journal is handed over in its order, like the result of a step. */
+  /** In an old journal, a patch's entry is given to the handler in the journal's order, like the result of a step. */
   async #askOldPatch(old: OldJournal, entry: StepEntry): Promise<boolean> {
     if (!old.takesPatch(entry)) return entry.value === DEPRECATED_PATCH;
     const operation = {
@@ -216,8 +223,8 @@ export class Operations {
   }
 
   /**
-   * A checkpoint between steps stops a run with an old journal. The journal does not say whether its first worker saved it, and either
-   * guess could change the result.
+   * A checkpoint between steps stops a run with an old journal. The journal does not say whether the SDK that began it saved such
+   * checkpoints, and a wrong guess could change the run's result.
    */
   #admitOldCheckpoint(): boolean {
     if (this.#counts.size === 0 || this.#execution.isRunningCode || currentTry()) return true;
@@ -230,7 +237,10 @@ export class Operations {
     return this.#failures.get(error) ?? (isError(error) && depth < CAUSES_MAX ? this.#failureIn(error.cause, depth + 1) : undefined);
   }
 
-  /** Checks the operations that were made since the handler was last idle. Only now is each known to be in a `ctx.all` or `ctx.race`. */
+  /**
+   * Checks the operations that were made since the handler was last idle. That cannot be done earlier, because an operand is made before
+   * the `ctx.all` or `ctx.race` that takes it.
+   */
   #onIdle(): void {
     for (const operation of this.#latest.values()) {
       if (!operation.promise.isAwaited) this.#unawaited.add(operation.promise);
@@ -239,7 +249,9 @@ export class Operations {
     this.#latest.clear();
   }
 
-  /** An old journal may have a wait beside another operation, because the broker infers there which wait was abandoned. */
+  /**
+   * An old journal may wait for a message beside another operation, because for such journals the broker infers which wait was abandoned.
+   */
   #addPending(operation: Operation): void {
     try {
       this.#pending.add(operation);
@@ -301,7 +313,7 @@ export class Operations {
     return identity;
   }
 
-  /** The identity of an operation whose name must not repeat. In an old journal it may, once its last use has ended. */
+  /** The identity of an operation whose name must not repeat. In an old journal, the name may repeat once its last use has ended. */
   #unique(operation: Operation, kind: Kind, name: string): Identity {
     const identity = this.#next(kind, name);
     const before = this.#old && this.#rounds.get(`${kind}:${name}`);

@@ -1,4 +1,7 @@
-/** Runs one try of a step, and makes an entry of how it has ended. */
+/**
+ * Runs one try of the user's code in a durable step (`ctx.step`), and turns its result or error into an entry for the job's journal, the
+ * broker's record from which a replay of the handler gets that outcome again.
+ */
 import type { JobCodec, NewJournalEntry } from '@millrace/client';
 import { encodeVariables } from '@millrace/client/internal';
 import type { AttemptScope } from '../execution/attempt.ts';
@@ -22,7 +25,7 @@ export interface EndedTry {
   readonly durationMs: number;
 }
 
-/** The signal is made when it is read, which most steps never do. */
+/** What the code of a step receives. The abort signal is made only when it is read, because most steps never use it. */
 export class StepArgument implements RunningStep {
   readonly #signal: () => AbortSignal;
   readonly id: string;
@@ -37,7 +40,7 @@ export class StepArgument implements RunningStep {
   }
 }
 
-/** Never rejects. `owner` is the execution that the step belongs to. */
+/** Never rejects. `owner` identifies the call of the handler, so that a durable operation inside the step's code can be detected. */
 export function runTry(
   owner: object,
   { timing, aroundStep }: AttemptScope,
@@ -56,7 +59,10 @@ export function runTry(
   );
 }
 
-/** Throws for a result that cannot be written, and for a failure that only says that this worker lacks a codec. */
+/**
+ * Throws for a result that cannot be written, and for an error which only says that this worker lacks the codec for a value. That error
+ * must not be recorded as the step's failure, because another worker may have the codec.
+ */
 export function entryOfTry(
   { name, occurrence }: Identity,
   { hasFailed, result, durationMs }: EndedTry,

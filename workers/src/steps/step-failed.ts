@@ -1,10 +1,13 @@
-/** The failures of steps and calls: how the journal keeps them, and what a handler gets for them. */
+/**
+ * The failures of durable steps and calls: how they are stored in the job's journal, the broker's record from which a replay of the handler
+ * gets earlier outcomes, and which errors the handler gets for them.
+ */
 import type { JournalEntry, JournalFailure } from '@millrace/client';
 import { BpmnError, isError, messageOf, NonRetryable, shortened } from '../job/errors.ts';
 
 /**
- * A step or a call has failed. The handler gets the same in the first run and in each replay, so it has no `cause`: decide by
- * `type` and `code`.
+ * A step or a call has failed. The handler must get the same error the first time and in each replay, so the error has no `cause`: decide
+ * by `type` and `code`.
  */
 export class StepFailed extends Error {
   override readonly name = 'StepFailed';
@@ -68,10 +71,12 @@ export function errorOf(
   return new BpmnError(failure.code, failure.message, variables === undefined ? options : { ...options, variables });
 }
 
-/** The value of a failed try. It says whether another one follows, so that other `attempts` do not change the past. */
+/**
+ * The value that is stored with a failed try. It says whether a retry follows, so a later change of `attempts` does not change a replay.
+ */
 export const retryMark = (isRetried: boolean): string => `{"retried":${isRetried}}`;
 
-/** Undefined for a failure of a worker that writes no mark. */
+/** Whether a retry follows this failed try. Undefined if the entry does not say, as in journals of early SDK releases. */
 export function retryMarkOf({ value }: Pick<JournalEntry, 'value'>): boolean | undefined {
   return [true, false].find((isRetried) => value === retryMark(isRetried));
 }

@@ -1,4 +1,7 @@
-/** The settings of the step machine that all jobs of one task share. */
+/**
+ * The settings for durable steps (`ctx.step`) that all jobs of one task share. A task is a job type with its handler and options. The
+ * results of steps are recorded, and a "replay" runs the handler again from the top with those results.
+ */
 import { sdkFields } from '../execution/job-reporter.ts';
 import type { Job } from '../job/job.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -15,7 +18,10 @@ interface Given {
 export class StepRules {
   #hasWarned = false;
   readonly #task: Policy;
-  /** Only for tests. `replay each step` replays the handler between any two steps. `dry` only follows the journal, and starts nothing. */
+  /**
+   * Only for tests. `replay each step` replays the handler between any two steps. `dry` only replays the recorded results, and starts
+   * nothing new.
+   */
   readonly trial: 'replay each step' | 'dry' | undefined;
 
   constructor({ trial, task = {} }: Given) {

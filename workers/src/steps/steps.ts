@@ -1,4 +1,8 @@
-/** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
+/**
+ * The types of durable steps, as a handler sees them. The broker records the result of each step, sleep, wait and call in the job's
+ * journal. When the job is delivered again, the handler is replayed from the top and gets the recorded results. A job that only waits is
+ * "parked": no worker holds it until it wakes. A "run" is an enqueued job, as opposed to the task of a process. See docs/guide/steps.md.
+ */
 import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
 import type { Emits, JobContext, Reports } from '../job/context.ts';
 import type { BpmnError } from '../job/errors.ts';
@@ -47,7 +51,10 @@ export interface ChildUndoOption<Result = unknown, Input = unknown> {
 export interface StepOptions extends KeyOption {
   /** Limits each try. Then its `signal` aborts, and it fails with the type `TimeoutError`. Default: no limit. */
   readonly timeout?: Duration;
-  /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: the job's number and backoff. */
+  /**
+   * How often the step is tried in total, which uses none of the job's attempts. `NonRetryable` and `BpmnError` are not retried. Default:
+   * as many tries as the job has attempts, with the job's backoff.
+   */
   readonly attempts?: number;
   /** The durable sleep between two tries doubles from `from` (default '1s') to `to` (default '1m'). `Retryable` can ask for more. */
   readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
@@ -62,7 +69,7 @@ export interface WaitOptions extends KeyOption {
   readonly message?: string;
 }
 
-/** How long a handler waits for its mailbox. */
+/** How long a handler waits for a message in its run's mailbox, which `runs.send` fills. */
 export interface ReceiveOptions {
   /** It has no effect: messages come in their order, so a receive needs no key. */
   readonly key?: KeyOption['key'];
@@ -72,9 +79,15 @@ export interface ReceiveOptions {
 
 /** Which answer `ctx.patched` gives. */
 export interface PatchOptions {
-  /** Names the round of a loop, so that a run in the middle of it takes the new way from its next round on. Default: one answer per run. */
+  /**
+   * Names the iteration of a loop, so that a run in the middle of the loop takes the new code from its next iteration on. Default: one
+   * answer per run.
+   */
   readonly key?: KeyOption['key'];
-  /** The old way is gone from the code, so the answer is always true. Workers without the call can continue new runs. Default: false. */
+  /**
+   * The old code has been deleted, so the answer is always true. Runs that pass this point can later be continued by code without the call.
+   * Default: false.
+   */
   readonly deprecated?: boolean | undefined;
 }
 
@@ -138,9 +151,9 @@ export interface Steps {
     <V extends object = Variables>(name: string, options: WaitOptions): Promise<V | undefined>;
   };
   /**
-   * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with
-   * `StepFailed` if it is canceled or ends as failed. An incident keeps the caller waiting. `options` but `key` and `undo` are for a
-   * job, and override those of its definition.
+   * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with `StepFailed` if it
+   * is canceled or ends as failed. An incident keeps the caller waiting. All `options` except `key` and `undo` apply only to a job, and
+   * override those of its definition.
    */
   readonly call: <O extends object | void = Variables, Given = object>(
     name: string,

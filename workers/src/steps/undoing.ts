@@ -1,6 +1,7 @@
 /**
- * Runs the undos of a run that was canceled or has failed for good. The journal says which steps and calls have an undo, but not its
- * code, so the handler is first replayed until it has passed each of these functions again.
+ * Runs the undos (saga compensations) of a run that was canceled or has failed for good. The job's journal, the broker's record of its
+ * steps and calls, says which of them have an undo, but cannot hold the code. So the handler is first replayed with the recorded results,
+ * until it has supplied each of these functions again. A "fan-out" is a `ctx.callAll`, whose children are undone one by one.
  */
 
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
@@ -40,7 +41,10 @@ export class Undoing {
   readonly #ctx: JobContext;
   /** The entries that need an undo, by id, the last first. */
   readonly #due = new Map<string, { readonly entry: JournalEntry; readonly position: number }>();
-  /** For those that the replay has reached, a function that lists their undos. The outcomes of a fan-out are read only later. */
+  /**
+   * For each due entry that the replay has reached, a function that lists its undos. It is lazy because a fan-out's outcomes are read
+   * later.
+   */
   readonly #supplied = new Map<string, () => readonly Undo[]>();
   hasBegun = false;
 
@@ -71,7 +75,7 @@ export class Undoing {
   noteCall(call: Identity, opening: Opening, undo: ChildUndoOption['undo']): void {
     const due = this.#due.get(idOf(call));
     if (!due || !undo || opening.kind !== 'call' || !hasSameInputs(opening, due.entry)) return;
-    // Their JSON texts, because the handler may have changed its objects by the time of the undo.
+    // The inputs are kept as JSON texts, because the handler may have changed its objects by the time of the undo.
     const [{ entry, position }, inputs] = [due, opening.all?.inputs ?? [opening.variables]];
     const undoOf = (child: JournalEntry, index: number): Undo => {
       const name = `${entry.name}#${index}`;
@@ -97,7 +101,10 @@ export class Undoing {
     return refusalOf('to end the run', `The handler does not reach the ${kind} '${name}' with its undo${inputs}. ${remedy}`);
   }
 
-  /** Runs the undos that the journal has not recorded, the last first. Never rejects. After the last write, the job counts as parked. */
+  /**
+   * Runs the undos that the journal has not recorded, the last first. Never rejects. The last write ends the run, and the broker answers it
+   * as if the job were parked, so no outcome is sent.
+   */
   async run(owner: object, signal: AbortSignal): Promise<Outcome> {
     this.hasBegun = true;
     const scope = this.#scope;
@@ -117,8 +124,8 @@ export class Undoing {
   }
 
   /**
-   * The undo of a step with its own `attempts` has as many tries, which the journal counts. Any other undo fails the attempt of the job.
-   * `remaining` begins with the undo that has failed.
+   * If the step has its own `attempts`, its undo gets as many tries, which are counted in the journal. Any other failed undo uses an
+   * attempt of the job. `remaining` begins with the undo that has failed.
    */
   async #afterFailure({ name, tries }: Undo, remaining: readonly Undo[], ended: EndedTry, signal: AbortSignal): Promise<Outcome> {
     const [{ settled }, { result, durationMs }] = [this.#journal, ended];

@@ -1,16 +1,23 @@
 /**
- * The entries of a journal that the replayed handler has not asked for yet. While there is one, nothing new may start, because the code may
- * differ from that which wrote the journal.
+ * Tracks the journal entries that a replayed handler has not asked for yet. The journal is the broker's record of the handler's earlier
+ * steps, sleeps, waits and calls. While an entry is unread, nothing new may start, because the code may differ from the code that wrote the
+ * journal.
  */
 import type { JournalEntry } from '@millrace/client';
 import { idOf } from './journal.ts';
 import { DEPRECATED_PATCH, OLD_WAY, PATCH_PREFIX, SEALED_PREFIX, UNDO_ANNOUNCED, UNDO_WANTED } from './names.ts';
 
-/** From here on, occurrences belong to a codec: docs/reference/codec-format.md, "Names of steps". */
+/**
+ * An entry's occurrence counts the uses of its name. From this number on, it marks an extra entry in which a codec stores an encrypted
+ * name, and for which no handler asks. See docs/reference/codec-format.md, "Names of steps".
+ */
 const CODEC_OCCURRENCE_MIN = 1_000_000;
 
 const isPatch = ({ name }: JournalEntry): boolean => name.startsWith(PATCH_PREFIX);
 
+/**
+ * Optional are the entries of the SDK, the broker and the codec, and the answers of `ctx.patched` that do not commit the run to new code.
+ */
 function isOptional(entry: JournalEntry): boolean {
   const { name, occurrence, value } = entry;
   if (isPatch(entry)) return value === DEPRECATED_PATCH || value === OLD_WAY;
@@ -38,7 +45,7 @@ export class UnreadEntries {
     if (!this.#asked.has(id) && !isOptional(entry)) this.#entries.set(id, entry);
   }
 
-  /** The handler asks for an entry. Returns whether that was unread. */
+  /** Records that the handler has asked for an entry. Returns whether the entry was unread until now. */
   take(id: string): boolean {
     this.#asked.add(id);
     return this.#entries.delete(id);

@@ -1,14 +1,20 @@
-/** Prepares new entries for the wire: encodes them with the job's codec, and splits them into requests. */
+/**
+ * Prepares new entries of a job's journal (the broker's record of its durable steps, sleeps, waits and calls) for the wire. It encodes them
+ * with the job's codec, which encrypts or offloads values, and splits them into requests that a gateway accepts.
+ */
 import type { JobCodec, NewJournalEntry, WriteJournalRequest } from '@millrace/client';
 import { groupsOf } from '@millrace/client/internal';
 import type { Identity } from './names.ts';
 
-/** Most characters of the values in one request, unless it has only one. Each has up to 3 bytes, and a gateway takes 4 MiB. */
+/** Most characters of all values in a request, unless it has only one. A character has up to 3 bytes, and a gateway takes 4 MiB. */
 const PART_LENGTH_MAX = 1_000_000;
 /** Most inputs of a `callAll` in one request. */
 const PART_INPUTS_MAX = 5_000;
 
-/** The entries that announce and finish the undos bypass the codec. They have no value in which it could keep a sealed name. */
+/**
+ * The entries that tell the broker that a run has undos (compensations), and that those have finished, bypass the codec. It stores an
+ * encrypted name in the entry's value, and these entries have none.
+ */
 const isUndoMark = (entry: NewJournalEntry): boolean => entry.kind === 'step' && entry.undo !== undefined;
 
 export async function encodeEntries(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<NewJournalEntry[]> {
@@ -33,7 +39,7 @@ export async function encodeMarks(
   return { started: encoded.slice(0, started.length), failed: encoded.slice(started.length) };
 }
 
-/** The entries of each request. There is at least one. */
+/** Splits entries into requests. There is at least one, because a write without entries serves as a poll. */
 export function requestsOf(entries: readonly NewJournalEntry[]): NewJournalEntry[][] {
   const limits = { itemsMax: Number.POSITIVE_INFINITY, lengthMax: PART_LENGTH_MAX };
   return entries.length === 0 ? [[]] : [...groupsOf(entries.flatMap(partsOf), limits, lengthOf)];

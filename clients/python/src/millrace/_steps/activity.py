@@ -1,7 +1,12 @@
-"""Finds out when a handler is idle, which is when the step machine may act.
+"""Finds out when a handler with durable steps is idle: it has done all it can without a result.
 
-asyncio has no way to ask, so this counts turns of the event loop since the handler last did
-something. A branch is the handler itself, or an operand of `job.all` or `job.race`.
+The "step machine" gives the handler the results of its operations (steps, sleeps, waits and calls)
+one at a time, and only while it is idle, so that each replay goes the same way. It also "parks" an
+idle job, which ends the lease until a wait is over.
+
+asyncio cannot be asked whether a task is idle, so this counts turns of the event loop since the
+handler last did something. A branch is the handler itself, or an operand of `job.all` or
+`job.race`. A group is one call of those two.
 """
 
 import asyncio
@@ -20,15 +25,17 @@ if TYPE_CHECKING:
 _TURNS_MIN = 3
 """Turns of the event loop after which a handler is idle, if all branches await an operation."""
 _TURNS_MAX = 40
-"""The same for other handlers. A result needs two or three to pass each `gather` or task group."""
+"""The same if that is not certain. A result needs two or three turns to pass each `gather` or task
+group."""
 _OWN_WORK_MAX = 60.0
 """How long a branch that is busy with its own code delays the parking of its job, in seconds."""
 _OWN_TASKS_MAX = 1.0
-"""The same while a task of the handler's own is in a step's pause, which ends by itself."""
+"""The same while a task that the user has started waits between two tries of a step. That wait ends
+by itself, and its branch is probably just waiting for the task."""
 
 
 class Waiter(NamedTuple):
-    """Who waits for an entry or a group."""
+    """A task or thread that waits for the result of an operation or a group."""
 
     branch: Branch
     identity: object
@@ -44,7 +51,11 @@ class Waiter(NamedTuple):
 
     @property
     def is_seen(self) -> bool:
-        """Whether only `job.all` and `job.race` lie between it and the handler."""
+        """Whether the step machine can tell when this waiter's code is blocked.
+
+        It can for the handler and its operands. It cannot for a task or thread that the user has
+        started, nor for anything inside one, because other code may be running beside it.
+        """
         return self.is_branch and self.branch.is_seen
 
 
@@ -64,7 +75,8 @@ class Activity:
         self.is_reacting = False
         """The handler has got a result, and has not been idle since."""
         self.interrupted: str | None = None
-        """An operation that the handler has cancelled for a reason that a replay lacks."""
+        """The label of an operation that the handler has cancelled on its own, as by a timer, and
+        not in reaction to a result. A replay would not repeat that, so it counts as a mistake."""
 
     @property
     def is_idle(self) -> bool:
@@ -86,14 +98,14 @@ class Activity:
 
     @property
     def threads_react_until(self) -> float:
-        """Until when the next result waits for a woken thread to reach its next operation."""
+        """Until when results are held back, so that a woken thread can reach an operation."""
         woken = (
             one.woken_at for one in self.branches if not one.is_blocked and len(self.branches) > 1
         )
         return max(woken, default=float("-inf")) + THREAD_REACTION_MAX
 
     def note(self) -> None:
-        """Note that the handler runs."""
+        """Record that the handler has done something, which restarts the count of turns."""
         self.active_at = self._loop.time()
         if self._turns is None:
             self._loop.call_soon(self._tick)

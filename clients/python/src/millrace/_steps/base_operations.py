@@ -1,7 +1,13 @@
-"""The durable operations of a handler, as far as a worker and the test kit share them.
+"""The durable operations of a handler (`job.step`, `job.sleep`, `job.call` and so on).
 
-This checks their arguments, names their journal entries, and turns entries into results. A subclass
-says where the entries come from.
+Each operation has an entry in the job's journal, the broker's record from which a replay of the
+handler gets earlier results. This base class checks the arguments, names the entries, and turns
+entries into results. Its subclasses say where entries come from: the broker in a worker, or memory
+in the test kit.
+
+An "undo" is the compensation of a step or call. When a run is cancelled or fails for good, its
+handler is replayed to collect those functions, and then they run. An "old journal" was begun by an
+earlier SDK release, whose rules differ.
 """
 
 import abc
@@ -43,7 +49,8 @@ if TYPE_CHECKING:
     from millrace.steps import RunningStep
 
 _WITHOUT_ENTRY = frozenset({"patch", "all", "race"})
-"""These have no entry that could decide a race, so as operands they count as functions."""
+"""Kinds of operations that have no entry which could decide a race. As operands of `job.race`, they
+are treated like functions, whose end gets an entry of its own."""
 
 
 class Named(NamedTuple):
@@ -53,22 +60,26 @@ class Named(NamedTuple):
     branch: Branch
     bare: str
     name: str
-    """The name of its entry: `bare`, which the handler has given, with the key."""
+    """The name of its entry: the name that the handler has given (`bare`), plus any `[key]`."""
     label: str
-    """Names it in a message."""
+    """Describes the operation in error messages."""
 
     def renamed(self, name: str) -> Named:
-        """Return it with a name that the SDK has made."""
+        """Return a copy with a name that the SDK has chosen, as for `receive` and `restart`."""
         return self._replace(bare=name, name=name)
 
 
 class BaseOperations(abc.ABC):
-    """Any thread may call `awaited` and `blocking`. All else runs in the worker's event loop."""
+    """The operations of one call of a handler.
+
+    Any thread may call `awaited` and `blocking`. All else runs in the worker's event loop.
+    """
 
     keeps_text = False
-    """Whether the journal has values such as dates in the text forms of earlier releases."""
+    """Whether values such as dates have the text forms of earlier releases, as in an old
+    journal."""
     _on_exhausted: OnExhausted = "fail"
-    """The default of `call` and `enqueue`."""
+    """What a job that `call` or `enqueue` starts does after its last attempt, by default."""
 
     def __init__(
         self,
@@ -89,7 +100,12 @@ class BaseOperations(abc.ABC):
         return self._coded(in_standard_form(value, has_codec=self._has_codec))
 
     def note_undo(self, undo: Callable[..., object] | None) -> None:  # noqa: B027 - optional
-        """Look at an undo at the moment when the handler passes it, in its task or thread."""
+        """Let a subclass inspect an undo function when the handler passes it to an operation.
+
+        For an old journal, this records the values of the function's closure variables, to detect
+        later that one was rebound. It is called in the handler's own task or thread, before that
+        can go on and change them.
+        """
 
     def awaited(self, kind: str, name: str, key: object, *given: Any) -> Coroutine[Any, Any, Any]:
         """Return an operation, which begins when it is awaited."""
@@ -115,23 +131,23 @@ class BaseOperations(abc.ABC):
         return caller.wait(self._perform(caller, kind, name, key, given))
 
     def _admit(self, named: Named) -> None:  # noqa: B027 - optional
-        """Note a new operation, or raise."""
+        """Raise if the handler must not begin a new operation, as after it was told to stop."""
 
     @abc.abstractmethod
     async def _refuse(self, named: Named, error: MisuseError, *, is_nested: bool) -> NoReturn:
-        """End the run."""
+        """End this call of the handler because it has misused an operation."""
 
     @abc.abstractmethod
     async def _open(self, named: Named, entry: pb.NewEntry) -> pb.JournalEntry:
-        """Return the settled entry of a sleep, wait or call."""
+        """Send a sleep, wait or call, and return its journal entry once that has a result."""
 
     @abc.abstractmethod
     async def _step(self, named: Named, *given: Any) -> Any:
-        """Return the result of a step. It is given the members of `Tries`."""
+        """Return the result of a step. `given` is its code, attempts, backoff, timeout and undo."""
 
     @abc.abstractmethod
     async def _patch(self, named: Named, is_deprecated: bool) -> bool:
-        """Return whether the run takes the new way."""
+        """Answer `job.patched`, which guards a change of the code: True to take the new code."""
 
     @abc.abstractmethod
     async def _fork(
@@ -150,14 +166,14 @@ class BaseOperations(abc.ABC):
     def _note_call(  # noqa: B027 - optional
         self, named: Named, asked: pb.NewEntry, job: object, undo: Callable[..., object] | None
     ) -> None:
-        """Keep the undo of a call that is about to be opened, if the run is being undone."""
+        """Collect the undo function of a call, if this replay serves to undo the run."""
 
     def _raise(self, error: Exception, entry: pb.JournalEntry) -> NoReturn:
         """Give the handler the error of an entry."""
         raise error from None
 
     def _on_mistake(self, problem: str) -> None:
-        """Refuse what would make a replay ambiguous."""
+        """Refuse what would make a replay ambiguous, such as a repeated name."""
         raise MisuseError(problem)
 
     def _check_unique(self, entry: EntryId) -> None:
@@ -172,7 +188,7 @@ class BaseOperations(abc.ABC):
     ) -> Any:
         is_nested, task = inside_step.get() is self, asyncio.current_task()
         branch = current_branch.get() or self._root
-        if self._root not in branch.chain():  # It is one of another run.
+        if self._root not in branch.chain():  # It belongs to another call of a handler.
             branch = self._root
         if task is None or any(one.is_cancelled for one in branch.chain()):
             raise asyncio.CancelledError
@@ -194,6 +210,7 @@ class BaseOperations(abc.ABC):
             branch.using.discard(task)
 
     def _outcome_of(self, name: str, entry: pb.JournalEntry) -> Any:
+        # `MEMBER` is the JSON key that marks a value which a codec has encrypted or offloaded.
         unpack = self._unpack if MEMBER in entry.value else _same
         if entry.HasField("failure"):
             return entries.error_of(name, entry, self._read_number, unpack)

@@ -1,6 +1,7 @@
-"""Connects the task or thread that makes an operation with the worker's event loop.
+"""Connects the task or thread that calls `job.step` and the like with the worker's event loop.
 
-The step machine runs in that loop, but the code of a step runs where its caller is.
+The "step machine", which records and replays these durable operations, runs in that loop (`home`).
+But the user's code in a step runs where its caller is, so it has to be passed back there.
 """
 
 import asyncio
@@ -24,14 +25,15 @@ if TYPE_CHECKING:
     from millrace.steps import RunningStep
 
 inside_step: contextvars.ContextVar[object] = contextvars.ContextVar("inside_step", default=None)
-"""Inside a step or undo, the step machine that runs it. An operation there is refused."""
+"""Set while the code of a step or of its undo (compensation) runs, to the step machine that runs
+it. This detects an operation inside such code, which is refused."""
 
 Ended = tuple[Any, BaseException | None]
 """What the code of a step has returned, or raised."""
 
 
 class Caller(Protocol):
-    """Makes one operation."""
+    """The task or thread that makes one operation."""
 
     identity: object
     """Its task or thread."""

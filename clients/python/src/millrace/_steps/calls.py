@@ -1,4 +1,9 @@
-"""Describes the jobs and processes that a handler starts."""
+"""Builds the requests for the jobs and processes that a handler starts.
+
+`job.call` and `job.call_all` become entries of the job's journal, the broker's record of the
+handler's durable operations, and the broker starts the children. `job.enqueue` is a durable step
+that sends an ordinary enqueue request.
+"""
 
 import base64
 import hashlib
@@ -98,7 +103,11 @@ def _with_options(given: Mapping[str, Any]) -> pb.CallEntry:
 def call_all_of(
     call: pb.CallEntry, inputs: Iterable[object], concurrency: int | None, *, has_digest: bool
 ) -> pb.NewEntry:
-    """Make a fan-out with all its inputs. A digest would tell of sealed ones."""
+    """Make the entry of a fan-out: one `call_all` that starts a job for each input.
+
+    The digest, a checksum, lets a replay of the handler notice changed inputs. It is left out if a
+    codec encrypts them, because it would let the broker guess them.
+    """
     if call.HasField("timeout_ms"):
         raise TypeError("Expected no timeout for call_all. Give one to the task of its job")
     if concurrency is not None and concurrency not in range(1, _CONCURRENCY_MAX + 1):
@@ -115,7 +124,7 @@ def call_all_of(
 def has_same_inputs(asked: pb.NewEntry, entry: pb.JournalEntry) -> bool:
     """Return whether a call of the handler has the inputs with which the children of its entry ran.
 
-    The journal tells that only of a fan-out. A digest of 0 is unknown, and so fits any other.
+    Only a fan-out records its inputs, by their number and digest. A digest of 0 matches any other.
     """
     now, then = asked.call_all, entry.fan_out
     return now.total == then.total and len({now.digest, then.digest} - {0}) <= 1
@@ -136,7 +145,8 @@ def _digest_of(texts: list[str]) -> int:
 def once(job: NewJob, step_id: str, tenant_id: str, on_exhausted: OnExhausted) -> NewJob:
     """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
     chosen = definition_of(job.job, job)
-    # The usual default stays unset, so that the definition of a worker can replace it.
+    # The usual default, "fail", stays unset, so that the job's definition in its worker can replace
+    # it.
     end = chosen.on_exhausted or (None if on_exhausted == "fail" else on_exhausted)
     job = replace(job, tenant_id=chosen.tenant_id or tenant_id, on_exhausted=end)
     naming = (job.id, job.request_id, job.sequence, job.if_exists, chosen.debounce)
@@ -150,9 +160,10 @@ def once(job: NewJob, step_id: str, tenant_id: str, on_exhausted: OnExhausted) -
 
 
 async def enqueue_for(held: HeldJob, job: NewJob, *, is_old: bool) -> int:
-    """Enqueue with the connection and the codec of a job in hand. Return the key of the run.
+    """Enqueue with the connection and the codec of the calling job. Return the key of the run.
 
-    `is_old`: the run gets format 0, like the journal of its caller.
+    `is_old`: an earlier SDK release began the caller's journal, so the new run gets that release's
+    format 0 too.
     """
     commands = JobCommands()
     commands._caller = Caller(held.runner._connection, held.job_type.read_number, None)
@@ -172,7 +183,7 @@ async def enqueue_for(held: HeldJob, job: NewJob, *, is_old: bool) -> int:
 
 
 async def _encoded(job: NewJob, codec: Session) -> Any:
-    """Return the sealed input. Only a store that is unavailable is worth another try."""
+    """Return the encoded input. Only an unavailable object store is worth another try."""
     try:
         return await codec.encode(job.variables or {}, *keys_of(job))
     except MillraceError as error:

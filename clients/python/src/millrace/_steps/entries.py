@@ -1,4 +1,8 @@
-"""Makes the entries of a journal from what a handler gives, and reads them for it."""
+"""Converts between a handler's arguments and results and the entries of its job's journal.
+
+The journal is the broker's record of the handler's durable steps, sleeps, waits and calls. A
+handler that runs again (a replay) gets their results from there.
+"""
 
 import contextlib
 from datetime import datetime, timedelta
@@ -48,7 +52,7 @@ def wait_of(message: str, correlation_key: str, timeout: Duration | None) -> pb.
 
 
 def receive_of(names: Sequence[str], timeout: Duration | None) -> pb.NewEntry:
-    """Make a wait for the mailbox, with its name."""
+    """Make the entry of `job.receive`, a wait for a message that is sent to the run itself."""
     listed = [names] if isinstance(names, str) else list(names)
     if not listed or not all(isinstance(name, str) and name for name in listed):
         raise TypeError(f"Expected the name of a message, or a list of names, but got {names!r}")
@@ -59,12 +63,12 @@ def receive_of(names: Sequence[str], timeout: Duration | None) -> pb.NewEntry:
 
 
 def value_text(value: object) -> str:
-    """Write a result. Raise INVALID_ARGUMENT if JSON cannot hold it."""
+    """Return a result as JSON text. Raise INVALID_ARGUMENT if JSON cannot hold it."""
     return "" if value is None else dump_variables({"result": value})[len('{"result":') : -1]
 
 
 def failed_step(error: BaseException, pack: Callable[[Any], Any], *, is_last: bool) -> pb.StepEntry:
-    """Return a failure as a handler in any language sees it."""
+    """Convert a step's error to the form of failure that all SDKs share."""
     chosen = deciding(error)
     kind, value = type(chosen).__name__, ""
     if isinstance(chosen, BpmnError):
@@ -84,7 +88,10 @@ def failed_step(error: BaseException, pack: Callable[[Any], Any], *, is_last: bo
 
 
 def retry_mark(*, is_retried: bool) -> str:
-    """Return the value of a failed try, by which other `attempts` do not change the past."""
+    """Return the value that is stored with a failed try: whether a retry follows.
+
+    A replay follows this value, so a later change of the step's `attempts` does not change it.
+    """
     return '{"retried":true}' if is_retried else '{"retried":false}'
 
 

@@ -1,8 +1,15 @@
-"""Drives one execution (one call) of a handler over the journal of its job.
+"""The step machine: drives one execution (one call) of a handler over its job's journal.
 
-The handler's steps, sleeps, waits and calls arrive here as requests. A request whose entry has
-settled gets that entry, in the order of the journal, so that each replay goes the same way. The
-others are written to the broker or, if they are steps, run.
+The journal is the broker's record of the handler's steps, sleeps, waits and calls. These arrive
+here as requests. If a request's entry has "settled" (its result is known), the handler gets that
+result, in the order of the journal, so that each replay goes the same way. Other requests are
+written to the broker or, if they are steps, run. A job that only waits is "parked": its lease ends,
+and the broker delivers it again when an entry settles.
+
+If the handler does not ask for every recorded entry, its code has changed, and the run is "handed
+back": the broker offers it to other workers, which uses no attempt. An "undo" is the compensation
+of a step, which runs if the run is cancelled or fails for good. A "patch" (`job.patched`) guards a
+change of the code.
 
 The machine runs in the worker's event loop. It acts only while the handler is idle, and takes one
 action at a time. The rules are in docs/reference/steps.md.
@@ -96,8 +103,8 @@ class Execution:
         self.latest: list[Request] = []
         """The requests that were made since the handler was last idle."""
         self._marked: list[Request] = []
-        """Steps with an undo. They start once the broker has confirmed their start mark, which
-        tells it that they may have had an effect."""
+        """Steps with an undo that are about to start. The broker must first confirm a "start mark"
+        for each, so that it knows of a possible effect even if no result ever arrives."""
         self._running: dict[asyncio.Task[None], Request] = {}
         self._undos: asyncio.Task[None] | None = None
         self._unsent: list[pb.NewEntry] = []
@@ -113,7 +120,8 @@ class Execution:
         self._needs_replay = False
         """The next step must run in a new execution."""
         self._sees_checkpoint, journal.lone_step = journal.has_step_checkpoint, None
-        """The handler's variables may hold a checkpoint of a step, which the next must not see."""
+        """The handler's variables may include a checkpoint (saved progress) of a step. The next
+        step must not see it, and only a new delivery replaces the variables."""
         self._is_parking = False
         self._went_on_after: float | None = None
         """Set if the handler went on while its job was being parked: its idle time, in seconds."""
@@ -139,7 +147,8 @@ class Execution:
 
     def admit(self, waiter: Waiter) -> None:
         """Note a new operation. Raise CancelledError if the handler has been told to stop."""
-        # Parking does not reach a thread of the handler's own, nor a task that it does not await.
+        # Parking cancels the handler, but not a thread that it has started, nor a task that it does
+        # not await. An operation from one of those shows that the job was parked too early.
         is_apart = self._wound_down is not None or not isinstance(waiter.identity, asyncio.Task)
         was_busy = is_apart and not waiter.is_seen and waiter.identity not in self._cut_off
         if self._is_parking and self._went_on_after is None and (was_busy or not self.is_stopped):
@@ -149,7 +158,7 @@ class Execution:
             raise asyncio.CancelledError
 
     async def wait[T](self, waiter: Waiter, future: asyncio.Future[T]) -> T:
-        """Wait for an entry or a group."""
+        """Wait for an entry, or for the end of a `job.all` or `job.race`."""
         try:
             if self.is_stopped:
                 future.cancel()
@@ -159,7 +168,7 @@ class Execution:
                 self._cut_off.add(waiter.identity)
 
     async def settle(self, request: Request) -> pb.JournalEntry:
-        """Return the entry of a request, when its turn has come."""
+        """Return the entry of a request, once it has settled and is next in the journal's order."""
         self._journal.merge()
         self._take_settled()
         is_known = self.unread.take(request.id)
@@ -176,7 +185,7 @@ class Execution:
             self._waiting.pop(request.id, None)
 
     async def win(self, end: Request) -> None:
-        """Return when the journal says that the function which has ended has won its race."""
+        """Record that a function in a race has ended, and return only if it has won the race."""
         await self.settle(end)
 
     def may_take_message(self, request: Request) -> bool:
@@ -198,7 +207,8 @@ class Execution:
             return not is_old
         if self.unread or self.undoing is not None:
             return False
-        # After an interruption, a step of the old code may have run without leaving an entry.
+        # After an interruption such as a lost lease, a step of the old code may have run without
+        # leaving an entry, so the run stays with the old code.
         if self.received <= journal.interrupted_after and not is_deprecated:
             marker.step.value = OLD_WAY
         marker.began_after = self.received
@@ -214,16 +224,19 @@ class Execution:
     async def refuse(
         self, waiter: Waiter, failure: Failed, *, is_unfit: bool, is_nested: bool
     ) -> NoReturn:
-        """End the execution for a mistake of the handler, and wait until that is cancelled.
+        """End the execution for a mistake of the handler, and block until it is cancelled.
 
         `is_unfit`: the code does not match the journal, so the run is handed back for another
         worker. `is_nested`: the operation was made inside a step or an undo.
+
+        Once a replay has collected every undo function, the handler is not needed any more. Its
+        mistakes are then ignored, and only one inside an undo counts.
         """
         if is_nested:  # A step with another one inside would never end.
             self._drop_steps(lambda _: True)
         if self.undoing is None or not self.undoing.has_all:
             self._end(failure, is_unfit=is_unfit or bool(self.unread))
-        elif is_nested:  # Once all undos are known, only their own code can end the run.
+        elif is_nested:  # The mistake is inside an undo.
             self._end(failure)
         await self.wait(waiter, self._loop.create_future())
         raise asyncio.CancelledError
@@ -265,7 +278,7 @@ class Execution:
                 await asyncio.wait(code, timeout=stop_limit)
 
     def abort(self) -> None:
-        """Cancel all operations and steps. A cancelled step may return half of its work."""
+        """Cancel all operations and steps. Their results may be partial, so none is written."""
         if self._is_aborted:
             return
         self._is_aborted = True
@@ -367,14 +380,14 @@ class Execution:
         journal, (position, request) = self._journal, self._ready[0]
         entry, is_last = journal.settled[position], position >= self._replayed - 1
         if self.undoing is not None and entry.HasField("fan_out") and entry.HasField("failure"):
-            # The end of the run has stopped this fan-out, which is in the journal only for its
-            # undo. The handler goes on waiting for it.
+            # This `call_all` was cut short by the end of the run, and has an entry only so that its
+            # finished children can be undone. The handler goes on waiting for it.
             self._waiting[request.id] = request
         elif not request.result.done():
             if not self._is_due(self.activity.threads_react_until):
                 return
-            # `check_replay` stops here: the code behind the last entry may never have run, and may
-            # have effects outside of steps.
+            # `check_replay`, which only tests code against a journal, stops here: the code after
+            # the last entry may never have run, and may have effects outside of steps.
             if is_last and self._rules.only_checks and not (journal.open or self.unread):
                 self._end(GivenBack())
                 return
@@ -391,7 +404,7 @@ class Execution:
     def _hand_back_later(self, refusal: Failed) -> None:
         """Hand the run back unless the handler goes on soon.
 
-        One that waits for no entry is busy with its own code, which only its timeout limits.
+        A handler that waits for no entry is busy with its own code, so only its timeout applies.
         """
         activity = self.activity
         if self._waiting and self._is_due(max(activity.active_at + _UNREAD_MAX, activity.quiet_at)):
@@ -474,8 +487,8 @@ class Execution:
         else:
             if not (step.is_dropped or self.is_stopped):
                 self._record(step, entry)
-            # The variables are read only when the job is delivered. The next try must see this
-            # step's checkpoint, and the next step must not, so both need a new execution.
+            # The handler's variables change only when the job is delivered. A retry of this step
+            # must see its checkpoint, and the next step must not, so both need a new delivery.
             may_resume = self._journal.has_step_checkpoint and entry.step.HasField("failure")
             self._needs_replay |= self._sees_checkpoint or may_resume
         finally:

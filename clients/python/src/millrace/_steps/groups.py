@@ -1,4 +1,11 @@
-"""`job.all` and `job.race`: operands that run side by side, each in a branch of its own."""
+"""`job.all` and `job.race`: operands that run side by side, each in a branch of its own.
+
+One such call is a "group". An operand is a single durable operation (a step, sleep, wait or call),
+or a function or coroutine that makes any number of them. The broker records each operation as an
+entry of the job's journal. The "step machine" replays those entries to a handler that runs again.
+It gives out one result at a time, in the journal's order, so a race has the same winner in each
+replay. A group reaches the step machine through its `Watcher`.
+"""
 
 import asyncio
 import contextvars
@@ -17,9 +24,10 @@ if TYPE_CHECKING:
 
 BRANCH_THREAD = "millrace-branch"
 THREAD_REACTION_MAX = 2.0
-"""How long the next result waits for a thread that is busy with its own code, in seconds."""
+"""How long the step machine waits for a thread to reach its next operation, in seconds. It holds
+back the results of other branches meanwhile, to keep their order."""
 _LABEL_MAX = 200
-"""A label is part of the name of an entry."""
+"""Longest label of an operand. It becomes part of an entry's name, whose length is limited."""
 
 
 @dataclass(eq=False)
@@ -32,7 +40,8 @@ class Branch:
     is_plain: bool = False
     """The operand is a single step, sleep, wait or call, whose entry decides a race."""
     is_seen: bool = True
-    """Only `job.all` and `job.race` lie between it and the handler, and no task of the user."""
+    """The step machine can tell when this branch is blocked. That is false inside a task or thread
+    that the user has started, where other code may be running beside it."""
     is_lost: bool = False
     is_cancelled: bool = False
     task: asyncio.Task[Any] | None = None
@@ -44,7 +53,7 @@ class Branch:
     """When its thread was started, or last got a result."""
 
     def chain(self) -> Iterator[Branch]:
-        """Give it and those around it, the innermost first."""
+        """Yield this branch and those around it, the innermost first."""
         branch: Branch | None = self
         while branch is not None:
             yield branch
@@ -57,11 +66,11 @@ class Branch:
 
     @property
     def is_blocked(self) -> bool:
-        """Whether only the step machine can make it go on."""
+        """Whether it waits for an operation or a group, so only the step machine can wake it."""
         return self.awaited is not None and not self.awaited.done()
 
     def cancel(self) -> None:
-        """Let it begin nothing more."""
+        """Cancel its tasks, and let it begin no further operation."""
         self.is_cancelled = True
         for task in {self.task, *self.using}:
             if task is not None:
@@ -74,16 +83,19 @@ current_branch: contextvars.ContextVar[Branch | None] = contextvars.ContextVar(
 
 
 class Watcher(Protocol):
-    """What a step machine does about one group."""
+    """The hooks through which the step machine orders the branches of a group."""
 
     async def started(self, branch: Branch, *, is_thread: bool) -> None:
-        """Return when the next operand may start."""
+        """Register a branch that has just started, and wait until the next one may start."""
 
     async def ended(self, branch: Branch, label: str, error: BaseException | None) -> None:
-        """Return if this function has won its race."""
+        """Record that a function in a race has ended, and wait until it is known to have won.
+
+        If another operand has won, the wait is cancelled instead.
+        """
 
     def decided(self) -> None:
-        """Drop what the losers have begun."""
+        """Abort the running steps of the losers, now that the race has a winner."""
 
     async def result(self, future: asyncio.Future[Any]) -> Any:
         """Wait for the end of the group."""
@@ -149,7 +161,7 @@ class Group:
             else:
                 value = await (resolved(operand) if callable(operand) else operand)
         except (StepFailedError, BpmnError) as error:
-            # Any other error may be gone in the next attempt, so it decides no race for good.
+            # Only these errors decide a race. Any other may not recur in the next attempt.
             await self._decide(label, branch, error)
             raise
         await self._decide(label, branch, None)
@@ -188,7 +200,7 @@ class Group:
 
 
 def check_operands(operands: Mapping[str, object], *, is_race: bool) -> None:
-    """Raise TypeError or ValueError for operands that cannot be."""
+    """Raise TypeError or ValueError for invalid operands."""
     if is_race and (not operands or max(map(len, operands)) > _LABEL_MAX):
         raise ValueError(
             f"Expected operands with labels of up to {_LABEL_MAX} characters, as in "
@@ -209,7 +221,7 @@ def is_unstarted(operand: object) -> bool:
 
 
 def close_unstarted(operands: list[Any]) -> None:
-    """Keep Python from warning that they were never awaited."""
+    """Close unstarted coroutines, so that Python does not warn that they were never awaited."""
     for operand in filter(is_unstarted, operands):
         operand.close()
 

@@ -1,4 +1,9 @@
-"""Makes the step machine of an attempt."""
+"""Makes the step machine for one attempt of a job.
+
+The step machine implements the handler's durable operations, such as `job.step`. It records their
+results in the job's journal at the broker, and replays them when the handler runs again. A journal
+that an earlier SDK release has begun (`is_old`) gets a machine with that release's rules.
+"""
 
 import asyncio
 from typing import TYPE_CHECKING, Any
@@ -16,7 +21,11 @@ if TYPE_CHECKING:
 
 
 class HandlerScope:
-    """The context manager around a handler. It notes its task, and watches its time limits."""
+    """The context manager around a handler.
+
+    It remembers the handler's task, and tracks its uses of `asyncio.timeout`, inside which a
+    durable wait is refused.
+    """
 
     __slots__ = ("_root", "_task")
 

@@ -1,8 +1,13 @@
-"""Continues journals of format 0, which SDKs of earlier releases have begun.
+"""Continues "old journals": those of format 0, which earlier SDK releases have begun.
 
-In that format names repeat, each call of a patch has its own entry, and a race has none. A step is
-tried once, and its last failure is written only if the handler goes on after it. Otherwise the
-job's next attempt runs it again. See "Old journals" in docs/reference/steps.md.
+A journal is the broker's record of a handler's durable steps, sleeps, waits and calls, from which a
+replay of the handler gets their results. The classes here override the rules that differ.
+
+In format 0, names repeat, as in the rounds of a loop. Each call of `job.patched` (a guarded change
+of the code) has its own entry, and a race has none. A step is by default tried once, and its last
+failure is written only if the handler goes on after it. Otherwise the job's next attempt runs it
+again. A recorded failure cannot be deleted, so such a step runs again under another name, as a
+"rerun". See "Old journals" in docs/reference/steps.md.
 """
 
 import contextlib
@@ -83,9 +88,10 @@ def _rerun_mark(position: int) -> EntryId:
 
 
 class _Ahead(Unread):
-    """The unread entries behind the last one that the handler got.
+    """The entries after the last one that the handler has received, which it has yet to ask for.
 
-    Earlier ones may belong to steps that were removed from the code, and do not count.
+    Earlier ones may belong to steps that were removed from the code, and do not count. `place` is
+    the position of that last entry.
     """
 
     def __init__(self, journal: Journal, *, has_codec: bool) -> None:
@@ -105,7 +111,7 @@ class _Ahead(Unread):
         return filter(self._is_ahead, self._entries)
 
     def add(self, entry: EntryId, value: str = "") -> None:
-        """Ignore what settles later: the job comes without its open sleeps and waits."""
+        """Ignore later entries: they may be open sleeps or waits, which deliveries do not list."""
 
     def _is_ahead(self, entry: EntryId) -> bool:
         return self._positions.get(entry, math.inf) > self.place
@@ -117,7 +123,8 @@ class _OldExecution(Execution):
     def __init__(self, held: HeldJob, job: Job[Any], journal: Journal, root: Branch) -> None:
         super().__init__(held, job, journal, root)
         self.closures: list[tuple[str, CellType, object]] = []
-        """The variables of undos, with the values that they had at their steps."""
+        """The closure variables of undos (compensations), with their values at the time of the
+        step."""
         self._withheld: list[tuple[Request, pb.NewEntry]] = []
         """Final failures of steps that are not written yet. If `_is_thrown`, the handler has
         received the first."""
@@ -125,7 +132,8 @@ class _OldExecution(Execution):
         self._reported = 0
         self._stored_failure: Failed | None = None
         self._written: tuple[int, pb.NewEntry] | None = None
-        """A failure that the handler has gone on from, and where a replay must find it."""
+        """A caught failure that is being written, and the position at which a replay must find
+        it."""
         self.timed_out: dict[EntryId, EntryId] = {}
         """For each operation that a time limit has cancelled, the entry that records that."""
         note = EntryId(STEP, _TIMED_OUT, NOTE_OCCURRENCE_MIN + 1)
@@ -141,7 +149,10 @@ class _OldExecution(Execution):
         return bool(self._running or self._undos)
 
     def skip_to_rerun(self, position: int) -> bool:
-        """Return whether a failure has ended an attempt. Its clean-up is then not expected."""
+        """Return whether the failure at this position has a rerun.
+
+        The handler then need not ask for the entries of its clean-up after that failure.
+        """
         mark = self._journal.positions.get(_rerun_mark(position))
         for entry in self._journal.settled[position : mark or 0]:
             self.unread.take(id_of(entry))
@@ -153,11 +164,11 @@ class _OldExecution(Execution):
         mark = pb.NewEntry(name=name, occurrence=occurrence, sleep=pb.SleepEntry(duration_ms=0))
         if self.undoing is None and not self.unread:
             self._unsent.append(mark)
-            # What followed the failure may have taken earlier steps back, so a person decides.
+            # The steps after the failure may have reverted earlier ones, so a person decides.
             self._stored_failure = stopped("to end the run", f"{failure}. {_STORED_FAILURE}")
 
     def stop(self, failure: Failed) -> None:
-        """Hand the run back. Any thread may call this."""
+        """Leave the run to a worker with other code. Any thread may call this."""
         if running_loop() is self._loop:
             self._end(failure, is_unfit=True)
         else:
@@ -190,7 +201,7 @@ class _OldExecution(Execution):
         """Let the first function that ends win, without an entry."""
 
     def drop_losers(self) -> None:
-        """Let their running steps finish."""
+        """Do nothing: in this format, the running steps of a race's losers finish."""
 
     def handler_ended(
         self, refusal: Failed | None, failed: EntryId | None, *, has_result: bool
@@ -203,7 +214,7 @@ class _OldExecution(Execution):
         return _Ahead(self._journal, has_codec=self._held.codec is not None)
 
     def _is_mismatch(self) -> bool:
-        """Let a loop with keys come in another order, unless a patch lies ahead."""
+        """Let a loop with keys visit its items in another order, unless a patch is still unread."""
         if not self.unread:
             return False
         waiting = [entry_id for entry_id, one in self._waiting.items() if not one.result.done()]
@@ -280,7 +291,7 @@ class _OldExecution(Execution):
 
 
 class OldOperations(Operations):
-    """The step machine of one attempt, over an old journal."""
+    """The durable operations of one attempt, over an old journal."""
 
     keeps_text = True
     _on_exhausted = "incident"
@@ -293,14 +304,18 @@ class OldOperations(Operations):
         """A patch has answered False, so the handler runs code that no new run reaches."""
 
     def admits_checkpoint(self) -> bool:
-        """Return whether it is to be saved. It then outlasts its step."""
+        """Return whether to save a checkpoint. In this format, it outlasts its step."""
         if self._execution.is_in_step or not self._counts:
             return True
         self._execution.stop(stopped("a checkpoint between steps", _CHECKPOINT))
         return False
 
     def note_undo(self, undo: Callable[..., object] | None) -> None:
-        """Note the closure variables of an undo. In this format it must see their first values."""
+        """Record the values of an undo's closure variables, to detect later that one was rebound.
+
+        In this format, an undo expects the values that they had at its step. But undos run after
+        the replay, when a loop may have changed them, and `_undo` then stops the run.
+        """
         if isinstance(undo, FunctionType) and self._execution.undoing is not None:
             for name, cell in zip(undo.__code__.co_freevars, undo.__closure__ or (), strict=True):
                 if (value := _value_of(cell)) is not None:
@@ -317,14 +332,14 @@ class OldOperations(Operations):
         return not request.waiter.branch.has_lost and super()._is_left_open(request)
 
     async def _patch(self, named: Named, is_deprecated: bool) -> bool:
-        """Each call has its own marker, so a key only says which calls share an answer."""
+        """Give each call its own entry. A key only says which calls share an answer."""
         if named.name in self._patches:
             return self._patches[named.name]
         execution = self._execution
         marker = pb.NewEntry(step=pb.StepEntry(value=DEPRECATED_PATCH if is_deprecated else "true"))
         with checked():
             patch = self._number(entry_name(PATCH_PREFIX + named.bare), marker)
-        # Only a true answer is written. A false one stays so, like the entries that show it.
+        # Only True is written. The answer is False while later entries are unread, in each replay.
         is_taken = patch in self._journal.positions or not execution.unread
         self._has_old_way |= not (is_taken or is_deprecated)
         if named.name != named.bare:
@@ -343,7 +358,7 @@ class OldOperations(Operations):
         while step in positions and _rerun_mark(position := positions[step]) in positions:
             rerun = follow_up_of(own.name, "rerun", position)
             if execution.undoing is not None and rerun not in positions:
-                break  # Only the failure leads to the steps behind it.
+                break  # An undo starts no rerun, and needs the failure to reach later steps.
             execution.skip_to_rerun(position)
             step = rerun
         if (tries.attempts or 1) == 1:
@@ -351,7 +366,7 @@ class OldOperations(Operations):
         return step, step != own or count >= (tries.attempts or 1)
 
     def _is_retried(self, failed: pb.JournalEntry, *, is_last: bool) -> bool:
-        """Release 0.4.0 has not recorded that, so the step's own attempts decide."""
+        """Return whether a retry follows. Release 0.4.0 did not record it, so `attempts` decide."""
         if not self._is_unmarked(id_of(failed)):
             return bool(retry_mark_of(failed))
         following = id_of(failed).shifted(1)

@@ -1,7 +1,12 @@
-"""Implements `job.step`, `job.call` and the other operations for one execution in a worker.
+"""Implements `job.step`, `job.call` and the other durable operations for one call of a handler.
 
-It asks the `Execution` for their journal entries, tries steps again, and decides what becomes of
-the handler's outcome. The rules are in docs/reference/steps.md.
+Each operation has an entry in the job's journal, the broker's record from which a replay of the
+handler gets earlier results. This file asks the `Execution` for those entries, retries steps, and
+decides what becomes of the handler's outcome.
+
+A job that only waits is "parked": its handler is cancelled, and replayed when the wait is over. To
+"refuse" is to stop the handler for a mistake, without an error that it could catch. An "undo" is
+the compensation of a step or call. The rules are in docs/reference/steps.md.
 """
 
 import asyncio
@@ -86,7 +91,7 @@ _WITHIN_LIMIT = (
 
 
 class Operations(BaseOperations):
-    """The step machine of one attempt."""
+    """The durable operations of one attempt of a job, in a worker."""
 
     def __init__(
         self, held: HeldJob, job: Job[Any], journal: Journal, execution: Execution
@@ -96,7 +101,7 @@ class Operations(BaseOperations):
         self._execution, self._root, self.abort = execution, execution.root, execution.abort
         self._patches: dict[str, bool] = {}
         self._abandoned: dict[str, None] = {}
-        """The messages that a wait may take which nobody awaits any more."""
+        """The messages that an abandoned wait, which is still open at the broker, may take."""
         self._raised: dict[EntryId, BaseException] = {}
         """What the code of failed tries has raised in this execution."""
         self._failures: dict[BaseException, EntryId] = {}
@@ -108,7 +113,11 @@ class Operations(BaseOperations):
         return self._execution.is_past_journal
 
     def admits_checkpoint(self) -> bool:
-        """Return whether a checkpoint is saved: before any operation, or in a lone step."""
+        """Return whether to save a checkpoint, which changes the variables of the next delivery.
+
+        That is safe before the first operation, and inside a step that runs alone. Between steps,
+        it could send a replay another way.
+        """
         in_step = self._journal.lone_step is not None
         self._journal.has_step_checkpoint |= in_step
         if in_step or not self._counts:
@@ -117,7 +126,7 @@ class Operations(BaseOperations):
         return False
 
     async def end(self, error: BaseException | None, limit: float | None, stop: float) -> None:
-        """Wind the run down, and raise what takes the place of the handler's result or `error`.
+        """Wind down, and raise what takes the place of the handler's result or `error`.
 
         Running steps have `limit` seconds to end, and `stop` seconds once they are cancelled.
         """
@@ -181,7 +190,7 @@ class Operations(BaseOperations):
         """Name an operation that nobody has awaited when the handler returns."""
         made = list(self._unstarted.values())
         labels = [label_of(kind, name) for kind, name, one in made if is_unstarted(one)]
-        # What was made since the handler was last idle has lost no race.
+        # An operation that began since the handler was last idle and still waits was not awaited.
         labels += [one.waiter.label for one in self._execution.latest if not one.result.done()]
         if not labels:
             return None
@@ -267,7 +276,7 @@ class Operations(BaseOperations):
         return outcomes
 
     async def _patch(self, named: Named, is_deprecated: bool) -> bool:
-        """Return the run's answer."""
+        """Answer `job.patched`: whether the run takes the new code. Each name has one answer."""
         with checked():
             name = entry_name(PATCH_PREFIX + named.name)
         if name not in self._patches:
@@ -320,7 +329,7 @@ class Operations(BaseOperations):
 
     @property
     def _attempts(self) -> int:
-        """The job's number, which a step has unless it names its own."""
+        """The job's number of attempts, which a step inherits unless it sets its own."""
         return max(1, self._held.wire.runAttempts or self._held.wire.retries)
 
     async def _try(
@@ -374,7 +383,7 @@ class Operations(BaseOperations):
 
 
 class _GroupWatcher:
-    """Lets the journal decide a race."""
+    """Connects a `job.all` or `job.race` with the execution, so that the journal decides races."""
 
     def __init__(self, execution: Execution, waiter: Waiter) -> None:
         self._execution, self._waiter, self._began_after = execution, waiter, execution.received
@@ -387,7 +396,7 @@ class _GroupWatcher:
         self._is_in_order &= await self._execution.activity.watch(branch, is_thread=waits)
 
     async def ended(self, branch: Branch, label: str, error: BaseException | None) -> None:
-        """Return when the journal says that this function has won."""
+        """Record that a function has ended, and return only if the journal says that it has won."""
         end = pb.NewEntry(name=f"{branch.race}[{label}]", occurrence=1, step=pb.StepEntry())
         if error is not None:
             end.step.failure.CopyFrom(entries.failed_step(error, _nothing, is_last=True).failure)

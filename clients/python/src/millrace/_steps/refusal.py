@@ -1,7 +1,8 @@
-"""The errors and outcomes with which the worker itself ends an execution of a handler.
+"""The errors and outcomes with which the worker itself stops a handler with durable steps.
 
-They follow a mistake of the handler, or code that does not match its journal. They neither end nor
-undo the run, so that a bad release does no lasting harm.
+Such a "refusal" follows a mistake of the handler, or code that does not match the job's journal,
+the broker's record of its earlier steps. It neither ends the run nor starts its compensations
+(undos), so a run can continue once a bad release is fixed.
 """
 
 import contextlib
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
 INCIDENT = -1
-"""As the retries of a failure, it asks for an incident, also for a run that would else end."""
+"""As the retries of a failure, this raises an incident even if the run would otherwise end."""
 
 
 class MisuseError(Exception):
@@ -47,6 +48,6 @@ def is_final(error: BaseException | None) -> bool:
 
 
 def is_unfit(error: BaseException | None) -> bool:
-    """Return whether an error only says that this worker cannot read a value of the job."""
+    """Return whether an error only says that this worker lacks the means to read a value."""
     chosen = None if error is None else deciding(error)
     return isinstance(chosen, RetryableError) and chosen._is_unfit

@@ -1,8 +1,9 @@
 """Finds out whether an operation is inside `asyncio.timeout`.
 
-Parking the job would drop that limit, and each replay would begin it anew, so the worker refuses a
-wait there. asyncio has no way to ask, so this wraps the event loop's `call_at`, with which a limit
-sets its timer. The operands of `job.all` and `job.race` inherit the limits around them.
+During a durable sleep, wait or call, the job is "parked": its handler is cancelled, and later
+replayed from the top. That would drop the limit and begin it anew, so the worker refuses such an
+operation there. asyncio has no way to ask, so this wraps the event loop's `call_at`, with which a
+limit sets its timer. The operands of `job.all` and `job.race` inherit the limits around them.
 """
 
 import asyncio
@@ -31,7 +32,7 @@ def watch_limits() -> None:
 
 
 def forget_limits() -> None:
-    """End the watch."""
+    """Stop tracking the time limits of this task."""
     _limits.set(None)
 
 

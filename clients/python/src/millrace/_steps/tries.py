@@ -1,4 +1,8 @@
-"""Runs the code of a step or of its undo, and makes an entry of how it has ended."""
+"""Runs one try of a durable step or of its undo (compensation), and records how it has ended.
+
+The record is an entry for the job's journal, from which a replay of the handler gets that outcome
+again. `pack` prepares a value for the job's codec, if it has one.
+"""
 
 import asyncio
 import contextlib
@@ -58,7 +62,11 @@ class Tries:
 
 
 class Try:
-    """One run of code. `is_dropped` says whether its result is unwanted for another reason."""
+    """One try of the user's code.
+
+    `key` is its idempotency key. `is_dropped` says whether its result has become unwanted for
+    another reason than its timeout, such as a lost race.
+    """
 
     def __init__(self, key: str, timeout: Duration | None, is_dropped: Callable[[], bool]) -> None:
         self._timeout, self._is_late = timeout, False
@@ -71,7 +79,7 @@ class Try:
         current_try.set(self.step)
         if self._timeout is None:
             return await caller.run(code, self.step)
-        if not isinstance(caller, LoopCaller):  # Its thread must be free to go on.
+        if not isinstance(caller, LoopCaller):  # Its thread must not be stuck after a timeout.
             caller = LoopCaller(self._loop)
         work, limit = asyncio.ensure_future(caller.run(code, self.step)), seconds(self._timeout)
         try:
@@ -96,7 +104,11 @@ class Try:
 def step_of(
     ended: Ended, pack: Callable[[Any], Any], *, is_last: bool, has_undo: bool
 ) -> pb.StepEntry:
-    """Raise MisuseError for what cannot be written, or only says that a codec is missing."""
+    """Convert a result or error to the body of a step's entry.
+
+    Raise MisuseError for a result that cannot be written. Raise MismatchError if the error only
+    says that this worker lacks a codec: another worker may have it, so the step has not failed.
+    """
     value, error = ended
     try:
         if error is None:
@@ -111,7 +123,7 @@ def step_of(
 
 
 def argument_count(undo: Callable[..., object]) -> int:
-    """Return how many of result and step an undo gets. Raise TypeError if it needs others."""
+    """Return how many of the arguments (result, step) an undo takes, or raise TypeError."""
     if not callable(undo):
         raise TypeError(f"Expected a function as undo, such as release, not {undo!r}")
     try:

@@ -1,7 +1,8 @@
-"""Runs the undos of a run that was cancelled or has failed for good.
+"""Runs the undos (saga compensations) of a run that was cancelled or has failed for good.
 
-The journal says which steps and calls have an undo, but not its code. So the handler is first
-replayed until it has passed each of these functions again.
+The job's journal, the broker's record of its steps and calls, says which of them have an undo, but
+cannot hold the code. So the handler is first replayed with the recorded results, until it has
+supplied each of these functions again.
 """
 
 import asyncio
@@ -26,16 +27,18 @@ if TYPE_CHECKING:
     from millrace._worker.outcome import Outcome
 
 _SKIPPED_SHOWN_MAX = 10
-"""Undos that the message of a failed one names."""
+"""How many of the remaining undos the message of a failed one names."""
 
 
 class Undoable(NamedTuple):
     """A step or call with an undo, as the replayed handler has made it."""
 
     owner: object
-    """The step machine of that handler, which refuses operations inside the undo."""
+    """Identifies the call of the handler, so that a durable operation inside the undo is
+    refused."""
     key: str
-    """The idempotency key of a step. For a call, the id of its job."""
+    """The idempotency key of a step. For a call, the calling job's id, with which its keys
+    begin."""
     tries: Tries
     code: Callable[..., object]
     result_of: Callable[[pb.JournalEntry], Any]
@@ -52,7 +55,7 @@ class _Undo(NamedTuple):
     record: EntryId
     """The journal entry that records its success."""
     done: pb.JournalEntry
-    """Has the result of the step or child."""
+    """The entry with the result of the step or child that is undone."""
     child: int = 0
 
 
@@ -72,7 +75,7 @@ class Undoing:
 
     @property
     def has_all(self) -> bool:
-        """Whether the handler has shown each undo that is needed."""
+        """Whether the replay has supplied each undo that is needed."""
         return not self._missing
 
     def note(self, step: EntryId, undoable: Undoable) -> None:
@@ -90,7 +93,7 @@ class Undoing:
         return stopped("to undo the run", problem)
 
     async def run(self, is_dropped: Callable[[], bool]) -> Outcome:
-        """Run the undos. After the last write, the job counts as parked."""
+        """Run the undos. The last write ends the run, so the broker needs no outcome after it."""
         held, journal = self._held, self._journal
         if (due := await self._pending()) is None:
             return journal.refusal or GivenBack()
@@ -145,7 +148,11 @@ class Undoing:
     async def _after_failure(
         self, names: list[str], tries: Tries, one: Try, error: BaseException
     ) -> Outcome:
-        """Count the tries of a step with its own attempts. Any other undo uses those of the job."""
+        """Return the outcome after a failed undo, which is the first of `names`.
+
+        If the step has its own attempts, its undo gets as many tries, which are counted in the
+        journal. Any other failed undo uses an attempt of the job.
+        """
         held, settled = self._held, self._journal.settled
         skipped, more = list(map(repr, names[:_SKIPPED_SHOWN_MAX])), names[_SKIPPED_SHOWN_MAX:]
         message = (
@@ -156,7 +163,7 @@ class Undoing:
         count = 1 + next(earlier)
         is_retried = tries.attempts is not None and count < tries.attempts
         ended = failed_step(error, lambda _: None, is_last=not is_retried)
-        # In an old journal, the attempts of the job follow those of the step.
+        # In a journal of an earlier SDK release, the job's attempts follow those of the step.
         is_counted = is_retried or (tries.attempts is not None and not self._journal.is_old)
         if not is_counted or ends_tries(ended.failure):
             failure = as_by(error, message)

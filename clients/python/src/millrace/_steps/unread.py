@@ -1,6 +1,8 @@
-"""The entries of a journal that the replayed handler has not asked for yet.
+"""Tracks the journal entries that a replayed handler has not asked for yet.
 
-While there is one, nothing new may start: the code may differ from that which wrote the journal.
+The journal is the broker's record of the handler's earlier steps, sleeps, waits and calls. While an
+entry is unread, nothing new may start: the code may differ from the code that wrote the journal. A
+"patch" is the entry of `job.patched`, which guards a change of the code.
 """
 
 from typing import TYPE_CHECKING
@@ -41,13 +43,16 @@ class Unread:
         return next((name.removeprefix(PATCH_PREFIX) for name in marks), None)
 
     def add(self, entry: EntryId, value: str = "") -> None:
-        """Note an entry of the journal."""
+        """Add an entry, unless the handler has asked for it or need not do so.
+
+        Optional are a codec's own entries, and patches that do not commit the run to new code.
+        """
         is_optional = entry.name.startswith(PATCH_PREFIX) and value in {DEPRECATED_PATCH, OLD_WAY}
         if not (entry in self._asked or is_optional or entry.occurrence >= NOTE_OCCURRENCE_MIN):
             self._entries[entry] = None
 
     def take(self, entry: EntryId) -> bool:
-        """Note that the handler asks for an entry. Return whether that was unread."""
+        """Record that the handler asks for an entry. Return whether it was unread until now."""
         self._asked.add(entry)
         return self._entries.pop(entry, True) is None
 

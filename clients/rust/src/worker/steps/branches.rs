@@ -1,4 +1,9 @@
-//! Runs operands side by side, so that the machine knows which operations belong together, and which have lost.
+//! `job.all` and `job.race`: futures (operands) that run side by side, each in a branch of its own.
+//!
+//! The broker records their durable operations (steps, sleeps, waits and calls) as entries of the job's journal. The step machine
+//! (`Replay`) gives a handler that runs again the recorded results in order, so a race has the same winner in each replay. Branches tell
+//! the machine which operations belong together, and which have lost. An "undo" is the compensation of a step, so a step with one must
+//! finish even if it has lost. An "old journal" was begun by an earlier SDK release, and does not record races.
 
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
@@ -13,9 +18,9 @@ use super::requests::{Origin, Stage};
 use crate::contract::millrace::v1::{self as wire, EntryKind};
 use crate::{Job, JobError};
 
-/// As many as the broker takes.
+/// The deepest nesting of races that the broker accepts.
 const RACE_DEPTH_MAX: usize = 16;
-/// A label is part of the name of an entry, in UTF-16 units.
+/// Longest label of an operand, in UTF-16 units. It becomes part of an entry's name, whose length is limited.
 const LABEL_MAX: usize = 200;
 
 /// One call of `all` or `race`.
@@ -25,11 +30,11 @@ struct Group {
     race: Option<String>,
     /// It does not wait for the steps of its losers.
     is_detached: bool,
-    /// The operand that has ended it, and whether the broker withdraws the others.
+    /// The index of the operand that has ended the group, and whether the broker cancels ("withdraws") the waits of the others.
     end: OnceLock<(usize, bool)>,
 }
 
-/// One of its operands.
+/// One operand of a group.
 pub(super) struct Branch {
     outer: Option<Arc<Branch>>,
     group: Arc<Group>,
@@ -40,7 +45,7 @@ pub(super) struct Branch {
 }
 
 impl Branch {
-    /// The innermost first.
+    /// This branch and those around it, the innermost first.
     fn path(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |branch| branch.outer.as_deref())
     }
@@ -70,7 +75,7 @@ impl Branch {
         (!names.is_empty()).then_some(wire::Race { names, decides })
     }
 
-    /// Notes an operation in this branch. Returns whether it decides the race.
+    /// Counts an operation in this branch. Returns whether it decides the race.
     pub(super) fn admit(&self) -> Result<bool, &'static str> {
         if self.path().skip(1).any(|outer| outer.is_plain) || (self.is_plain && self.is_used.swap(true, Ordering::Relaxed)) {
             return Err("expected one step, sleep, wait or call in Race::operation, but it has more. Use Race::branch");
@@ -85,7 +90,7 @@ pub(super) fn are_in_one_group(one: Option<&Arc<Branch>>, other: Option<&Arc<Bra
     one.path().any(|one| other.path().any(|other| Arc::ptr_eq(&one.group, &other.group) && one.index != other.index))
 }
 
-/// The machine is in a branch for as long as this exists. It holds the one before.
+/// While this guard exists, new operations belong to the entered branch. It holds the previous branch, to restore it.
 struct Entered<'a>(&'a Replay, Option<Arc<Branch>>);
 
 impl Drop for Entered<'_> {
@@ -99,7 +104,7 @@ impl Replay {
         Entered(self, self.lock().branch.replace(branch.clone()))
     }
 
-    /// Whether a step runs in such a branch.
+    /// Whether a step runs in a branch for which `is_meant` is true.
     fn runs_step(&self, is_meant: impl Fn(&Branch) -> bool) -> bool {
         self.lock().any(|step| matches!(step.stage, Stage::Marked | Stage::Running) && step.branch().is_some_and(|branch| is_meant(branch)))
     }
@@ -143,7 +148,7 @@ where
             let is_done = operands.iter().all(|forked| forked.2.is_some());
             return if is_done { Poll::Ready(operands.iter_mut().filter_map(|forked| forked.2.take()).collect()) } else { Poll::Pending };
         };
-        // A future cannot outlive what it borrows, so the steps that must finish do that here.
+        // The operands may borrow from the caller, so they cannot outlive this call. Losing steps that must finish are awaited here.
         let is_awaited = |branch: &Branch| !branch.is_detached() && branch.path().any(|outer| Arc::ptr_eq(&outer.group, group));
         let result = operands[last].2.take_if(|_| !replay.is_some_and(|replay| replay.runs_step(is_awaited)));
         result.map_or(Poll::Pending, |result| Poll::Ready(result.map(|value| vec![value])))
@@ -236,7 +241,7 @@ type Operand<'a, V> = Pin<Box<dyn Future<Output = Result<V, JobError>> + Send + 
 pub struct Race<'a, V> {
     call: Operation,
     operands: Vec<(String, bool, Operand<'a, V>)>,
-    /// It exists only if the operands borrow nothing.
+    /// Set for a detached race. It proves that the operands are `'static`, so losers can outlive the race.
     detach: Option<fn(Operand<'a, ()>) -> Operand<'static, ()>>,
 }
 
@@ -295,8 +300,8 @@ impl<'a, V: Send + 'a> IntoFuture for Race<'a, V> {
     }
 }
 
-/// The name of a new race, and how many entries precede it. Unlike a count of all races, its place
-/// stays when the code before it changes.
+/// The name of a new race, and the handler's position in the journal. The name is made of that position, which unlike a count of all races
+/// stays the same when earlier code changes.
 fn name_race(replay: Option<&Replay>) -> Result<(Option<String>, usize), String> {
     let Some(mut run) = replay.map(Replay::lock).filter(|run| run.old.is_none()) else { return Ok((None, 0)) };
     if run.branch.as_ref().and_then(|outer| outer.race(false)).is_some_and(|outer| outer.names.len() >= RACE_DEPTH_MAX) {
@@ -313,7 +318,7 @@ async fn run_to_end<V>(replay: Option<Arc<Replay>>, label: String, origin: Origi
     if branch.has_lost() {
         return pending().await;
     }
-    // Any other error may be gone in the next attempt, so it must not decide the race for good.
+    // Only a success, a BPMN error or the failure of a step decides the race. Any other error may not recur in the next attempt.
     let decides = result.as_ref().err().is_none_or(|error| error.step_failure().is_some() || error.bpmn_code().is_some());
     if decides && branch.group.end.get().is_none() {
         let Some(race) = &branch.group.race else {

@@ -1,4 +1,4 @@
-//! What a broker refuses, for a [`TestRun`](super::TestRun), which has none.
+//! Repeats the broker's checks of sizes and numbers for a [`TestRun`](super::TestRun), which tests a handler without a broker.
 
 const REQUEST_BYTES_MAX: usize = 4 << 20;
 
@@ -7,7 +7,7 @@ pub(super) fn check_size(bytes: usize) -> Result<(), String> {
     if bytes > REQUEST_BYTES_MAX { Err(format!("expected a request of at most 4 MiB, but it has {bytes} bytes")) } else { Ok(()) }
 }
 
-/// The same for the JSON text of variables.
+/// The error says why this JSON text of variables would be refused.
 pub(super) fn check_variables(text: &str) -> Result<(), String> {
     check_size(text.len())?;
     // Without its escapes, every other part between quotes is a string.

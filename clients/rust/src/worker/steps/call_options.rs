@@ -1,4 +1,5 @@
-//! The options of a call, and the entry that they make with its job.
+//! The options with which a handler calls a child job, and their conversion to the request for the broker. That request is an entry of the
+//! calling job's journal, the broker's record of its durable operations.
 
 use std::time::{Duration, SystemTime};
 

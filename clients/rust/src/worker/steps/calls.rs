@@ -1,4 +1,5 @@
-//! How a handler starts one job or process.
+//! How a handler starts one child job or process. Each start is recorded in the job's journal at the broker, so it is not repeated when the
+//! handler runs again. An "old journal" was begun by an earlier SDK release, and its children get that release's defaults.
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use ring::digest::{SHA256, digest};
@@ -108,7 +109,7 @@ impl<T> Job<T> {
             // A hash has a fixed length, and does not show the step's key.
             let hash = format!("step:{}", BASE64_URL_SAFE_NO_PAD.encode(digest(&SHA256, step.id.as_bytes())));
             if job.sequence.is_some() || job.if_exists.is_some() {
-                // No id can tell a repeat of these from a new job.
+                // Here a job id would not deduplicate a repeat of the step, so the hash goes into the request id instead.
                 job.request_id = hash;
             } else if job.id.is_empty() && job.debounce_ms == 0 {
                 (job.id, job.keep_id_ms) = (hash, None);

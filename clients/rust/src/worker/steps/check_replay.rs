@@ -1,4 +1,5 @@
-//! Replays the journals of open runs against the handlers of a worker, without any effect.
+//! Tests a worker's handlers against unfinished runs (enqueued jobs), as before a deployment. It replays each handler over the run's
+//! journal, the broker's record of its durable steps, sleeps, waits and calls, without starting or writing anything.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +22,7 @@ use crate::{Client, Error, Job, JobError, RunInfo, Signal, StopReason, Task, Wor
 /// Longest time for the replay of one run.
 const RUN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long a handler that awaits something else beside its operations gets to ask for an unread entry.
+/// How long a handler that also awaits something other than durable operations gets to ask for its next recorded entry.
 const UNREAD_TIME: Duration = Duration::from_secs(20);
 
 /// What [`Worker::check_replay`] has found.
@@ -34,7 +35,7 @@ pub struct ReplayReport {
     pub departures: Vec<Departure>,
 }
 
-/// A run that a worker would stop, fail or hand back.
+/// A run that a worker with these handlers would stop, fail, or leave to another worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Departure {
@@ -47,9 +48,9 @@ pub struct Departure {
 }
 
 impl Worker {
-    /// Replays each open run of the worker's job types, and names those that do not fit. For a run with an old journal, it also
-    /// reports what a new run would be refused for. Call it with new code before a rollout, and with old code before a rollback.
-    /// It needs the permission to read.
+    /// Replays each open run of the worker's job types, and names those that do not fit. For a run that an earlier SDK release has begun,
+    /// it also reports what a new run would be refused for. Call it with new code before a rollout, and with old code before a rollback. It
+    /// needs the permission to read.
     ///
     /// No step, undo or interceptor runs, and nothing is written. Code outside of steps does run, up to the last entry of the journal.
     /// A replay that takes more than 30 s counts as a departure. The tasks of processes are not checked.
@@ -81,7 +82,7 @@ impl ReplayReport {
             if found.journal.as_ref().is_some_and(wire::JournalState::undoing) {
                 return Ok(());
             }
-            // The task contains a panic, and ends when the set is dropped.
+            // A separate task catches a panic of the handler, and is aborted when the set is dropped.
             let mut replay = JoinSet::from_iter([problem_of(client.clone(), task.clone(), run, found)]);
             let problem = match timeout(RUN_TIMEOUT, replay.join_next()).await.ok().flatten() {
                 Some(Ok(problem)) => problem?,
@@ -99,7 +100,7 @@ impl ReplayReport {
 
 async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetRunJournalResponse) -> Result<Option<String>, Error> {
     let state = found.journal.unwrap_or_default();
-    // Any code fits it, and a handler without steps would do its work.
+    // Any code fits an empty journal. It is not replayed, because a handler without steps would really do its work.
     if state.settled.is_empty() && state.open.as_ref().is_none_or(|open| open.entries.is_empty()) {
         return Ok(None);
     }
@@ -153,13 +154,13 @@ async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetR
     Ok(replay.with(|run, journal| run.dry_problem(journal, ended)).map(|problem| replay.coding.without_secrets(&problem)))
 }
 
-/// Tells the guards of a handler that it is dropped as for parking.
+/// Sets the stop reason before the handler is dropped, so that its drop guards see an ordinary pause (parking) and not a failure.
 pub(super) struct Parked<'a>(pub(super) &'a Signal);
 
 impl Drop for Parked<'_> {
     fn drop(&mut self) {
         self.0.set(StopReason::Parked);
-        // An undo may own a clone of its job, which owns this run.
+        // Break a reference cycle: an undo closure may own a clone of its job, which owns this replay.
         drop(self.0.replay().get().map(|replay| std::mem::take(&mut replay.lock().undos)));
     }
 }

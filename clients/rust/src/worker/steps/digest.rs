@@ -1,4 +1,5 @@
-//! The checksum by which a replay, in any language, notices that the inputs of a fan-out have changed.
+//! The checksum of the inputs of a `call_all`, which starts a child job for each input. The broker records it, so that a handler that runs
+//! again notices if its inputs have changed. All SDKs compute it in the same way.
 
 use std::collections::BTreeMap;
 

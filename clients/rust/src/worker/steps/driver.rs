@@ -1,5 +1,10 @@
-//! Polls a handler, and whenever it is idle, carries out the action that its step machine chooses: waking operations, writing to the
-//! journal, parking the job or giving it back.
+//! Polls a handler with durable steps, and whenever it is idle, carries out the action that its step machine (`Replay`) chooses: waking
+//! operations, writing to the journal, parking the job or giving it back.
+//!
+//! The journal is the broker's record of the handler's steps, sleeps, waits and calls, from which a replay of the handler gets their
+//! results. To "park" a job that only waits is to drop its handler and end its lease until a result arrives. To "hand back" a run is to
+//! leave it to another worker, because this one's code does not match the journal. An "undo" is the compensation of a step. The `Claim` is
+//! this worker's handle on the job.
 
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
@@ -29,7 +34,7 @@ pub(in crate::worker) fn expect_replay(job: &Job<String>) -> bool {
     job.claim.as_ref().filter(|claim| claim.journal.get().is_some()).and_then(|claim| Replay::of(Some(claim), &job.signal)).is_some()
 }
 
-/// Runs a handler. Unless it is replayed, it is only polled until its first operation.
+/// Runs a handler to its end. A handler without a journal is polled plainly until its first operation, so plain jobs need no driver.
 pub(in crate::worker) async fn drive(mut work: Contained, claim: Option<&Arc<Claim>>, signal: &Signal, is_replay: bool) -> Outcome {
     let scope = Scope::Handler(signal.identity());
     let until_first_operation = poll_fn(|context| match scope.enter(|| Pin::new(&mut work).poll(context)) {
@@ -57,7 +62,7 @@ impl Drop for Driver<'_> {
         let _dropped_after_the_lock = self.replay.with(|run, journal| {
             run.state = State::Ended;
             journal.has_unread = run.execution.has_unread();
-            // An undo may own a clone of its job, which owns this run.
+            // Break a reference cycle: an undo closure may own a clone of its job, which owns this replay.
             std::mem::take(&mut run.undos)
         });
     }
@@ -65,7 +70,7 @@ impl Drop for Driver<'_> {
 
 impl Driver<'_> {
     async fn run(self, work: Contained, polled: Poll<Outcome>, is_replay: bool) -> Outcome {
-        // A write of an earlier run may park the job, or bring a result.
+        // A write of an earlier call of the handler may still be under way, and may park the job or bring a result.
         self.written().await;
         if is_replay {
             if let Err(error) = self.replay.decode_past().await {
@@ -113,7 +118,8 @@ impl Driver<'_> {
         loop {
             self.replay.decode_entries().await.map_err(|error| self.unreadable(&error))?;
             if has_lent_slot && self.replay.is_woken() {
-                // The handler has gone on by itself. A replay would begin its timers anew, so it waits longer for a slot than after a stay.
+                // Something other than a result has woken the handler while its concurrency slot served other jobs. A replay would begin
+                // its timers anew, so it is worth waiting long for a slot.
                 if !self.session.take_seat_within(self.claim, IDLE_TIME).await {
                     return self.give_back().await;
                 }
@@ -176,7 +182,7 @@ impl Driver<'_> {
         })
     }
 
-    /// No step may begin after the end of the lease. The worker drops this future while it yields.
+    /// No step may begin after the end of the lease. If it has ended, this yields, so that the worker can drop this future.
     pub(super) async fn check_lease(&self) {
         self.claim.check_lease();
         if self.signal.peek().is_some() {
@@ -189,7 +195,7 @@ impl Driver<'_> {
         warnings.into_iter().for_each(|(code, message)| self.session.warn_once(self.claim, code, &message));
     }
 
-    /// The handler stands still until the answer. If that is `parked`, the worker drops this future.
+    /// Asks the broker to park the job. The handler is not polled meanwhile. If the answer is `parked`, the worker drops this future.
     async fn park(&self, mut write: Write, idle: &Idle) {
         if self.replay.lock().explains_wait() {
             self.session.inform(self.claim, "worker-parked-for-message", NEEDS_MESSAGE);
@@ -232,7 +238,7 @@ impl Run {
         is_due && !std::mem::replace(&mut self.has_explained_wait, true)
     }
 
-    /// What becomes of the job when its handler has ended so.
+    /// The job's outcome, given the result with which its handler has ended.
     pub(super) fn outcome_of(&mut self, journal: &Entries, result: Outcome) -> Outcome {
         if let Some(label) = self.forgotten.take().filter(|_| result.is_ok()) {
             self.stop(format!("the handler has returned, but it never awaited {label}. Add `.await`"), false);

@@ -1,4 +1,5 @@
-//! Keeps what the handler of a [`TestRun`](super::TestRun) sends to the broker besides its journal.
+//! Records the checkpoints and enqueued jobs of a handler in a [`TestRun`](super::TestRun), which has no broker to send them to. A
+//! checkpoint saves variables that the job's next attempt starts with.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -14,7 +15,7 @@ pub(in crate::worker) struct Effects(Arc<Mutex<Kept>>);
 pub(super) struct Kept {
     /// The JSON text of the input, with the checkpoints.
     pub(super) variables: String,
-    /// The same without those of a step, while it has any.
+    /// The variables before the running step's first checkpoint. They are restored when that step ends.
     pub(super) before_step: Option<String>,
     pub(super) enqueued: Vec<EnqueueJobRequest>,
 }
@@ -40,7 +41,7 @@ impl Effects {
         Ok(())
     }
 
-    /// Returns the key of its run.
+    /// Records an enqueued job, and returns a made-up key for it.
     pub(super) fn enqueue(&self, job: EnqueueJobRequest) -> usize {
         let mut kept = self.lock();
         kept.enqueued.push(job);

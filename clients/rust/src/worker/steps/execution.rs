@@ -1,6 +1,10 @@
-//! Compares one call of a handler with its journal. The handler must ask for every recorded entry before anything new begins, since
-//! otherwise its code differs from that which wrote the journal. This also answers patches, and refuses a wait whose message an abandoned
-//! one could take. The rules are in docs/reference/steps.md, "Rules".
+//! Compares one call of a handler with its job's journal, the broker's record of its steps, sleeps, waits and calls. An entry is "open"
+//! until its result is known, and then "settled". The handler must ask for every recorded entry before anything new begins, since otherwise
+//! its code differs from the code that wrote the journal.
+//!
+//! This also answers patches (`job.patched`, which guards a change of the code), and refuses a wait whose message an abandoned one could
+//! take. An "undo" is the compensation of a step. An "old journal" was begun by an earlier SDK release. The rules are in
+//! docs/reference/steps.md, "Rules".
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -29,7 +33,7 @@ pub(super) struct Execution {
     pub(super) unread: BTreeSet<EntryId>,
     /// How many settled entries were compared with the requests.
     seen: usize,
-    /// The answers, by the names of their markers.
+    /// The answers of patches, by the names of the entries (markers) that record them.
     patches: HashMap<String, bool>,
     /// Patches that the journal has not recorded as true, each with the value to record. They are answered when the handler is idle, so
     /// that the order in which it polls its branches does not matter.
@@ -148,7 +152,8 @@ impl Run {
         }
     }
 
-    /// The handler has its entry, or has dropped the operation. The broker withdraws only the losers of `race`.
+    /// A request has ended: the handler has its entry, or has dropped the operation. The broker closes only the waits of a `race`'s losers,
+    /// so any other dropped wait counts as abandoned.
     pub(super) fn note_withdrawn(&mut self, journal: &mut Entries, number: u64, request: &Request) {
         let is_withdrawn = request.branch().is_some_and(|branch| branch.is_withdrawn());
         if is_withdrawn && !request.has_undo {
@@ -165,7 +170,8 @@ impl Run {
     }
 
     fn answer_patches(&mut self, journal: &Entries) -> Option<Action> {
-        // After an interruption, a step of the old code may have run without leaving an entry, so the run stays with the old code.
+        // After an interruption such as a lost lease, a step of the old code may have run without leaving an entry, so the run stays with
+        // the old code.
         let may_have_passed = self.rules.is_interrupted && self.given <= self.replayed;
         let is_at_end = !self.execution.has_unread() && !journal.is_undoing;
         let mut woken = Vec::new();
@@ -188,7 +194,7 @@ impl Run {
 
     /// Gives the handler what it has asked for. `None` when the journal has nothing more for it.
     pub(super) fn follow_journal(&mut self, journal: &Entries, idle: &Idle) -> Option<Action> {
-        // An old journal does not name its open sleeps and waits, so it may get entries that nobody is known to have asked for.
+        // The broker does not list an old journal's open sleeps and waits, so a newly settled entry there is no sign of changed code.
         if self.old.is_none() {
             self.execution.note_settled(journal);
         }
@@ -208,7 +214,8 @@ impl Run {
         }
         self.forget_past_drops();
         let Some(next) = self.first_settled(journal) else { return self.await_drops(journal, idle) };
-        // `check_replay` stops here. The code behind the last entry may never have run, and may have effects outside of steps.
+        // `check_replay`, which only tests code against a journal, stops here. The code after the last entry may never have run, and may
+        // have effects outside of steps.
         let is_last = next.0 + 1 == self.replayed && journal.open.is_empty() && !self.execution.has_unread();
         Some(if self.rules.is_dry && is_last { Action::Finish } else { self.hand_over_settled(journal, next) })
     }
@@ -239,7 +246,8 @@ impl Run {
         if !self.any(|request| self.may_begin(request)) {
             return Some(self.write_or_wait(journal, idle, Instant::now()));
         }
-        // A step may cause the message of a wait, or depend on a patch. Results need not hold it up.
+        // Waits and patches are written before steps start: a step may cause the message of a wait, or depend on a patch. The results of
+        // earlier steps can be written later.
         let has_patch = self.unsent.iter().any(|entry| entry.name.starts_with(PATCH_PREFIX));
         if has_patch || self.any(|request| self.may_send(request)) {
             let entries = self.take_unsent();
@@ -248,7 +256,7 @@ impl Run {
         self.begin_steps(journal, idle)
     }
 
-    /// What becomes of the job when its handler has ended so, unless the run is stopped.
+    /// The job's outcome, given the result with which its handler has ended. Unread entries may stop the run instead.
     pub(super) fn ended(&mut self, journal: &Entries, result: Result<String, JobError>) -> Result<String, JobError> {
         if let Some(problem) = self.execution.mismatch(journal) {
             let error = result.as_ref().err();
@@ -259,7 +267,7 @@ impl Run {
             return result;
         }
         result.map_err(|error| {
-            // A manual retry depends on what began after this failure.
+            // Tell the broker which step has failed. A manual retry repeats that step if nothing began after it.
             self.failed.extend(error.step_failure().map(|failed| failed.entry.clone()));
             error.uncaught()
         })

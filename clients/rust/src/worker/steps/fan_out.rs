@@ -1,4 +1,6 @@
-//! How a handler calls a job for many inputs. The inputs and outcomes travel in parts, outside of the journal.
+//! Fan-outs (`call_all`): a handler starts a child job for each of many inputs. The job's journal, the broker's record from which a replay
+//! of the handler gets earlier results, has one entry for all of them, with a checksum (digest) of the inputs. The inputs and outcomes
+//! themselves are sent in parts, and stored outside of the journal.
 
 use std::borrow::Borrow;
 use std::future::pending;
@@ -37,7 +39,7 @@ impl<T> Job<T> {
     /// Calls a job for each input, and gives their outcomes in the order of the inputs. It is one entry of the journal, and this job
     /// wakes once. A job whose attempts are spent gives an error of the type `Failed`.
     ///
-    /// Each replay must pass the same inputs in the same order. Otherwise the run is handed back; with a codec, only
+    /// Each replay must pass the same inputs in the same order. Otherwise the run is left to a worker with other code; with a codec, only
     /// their number is compared.
     pub fn call_all<In: Serialize, Out: DeserializeOwned>(
         &self,
@@ -77,7 +79,7 @@ impl<T> Job<T> {
         Operation::new(self, name.into()).call_all(all, old_digest, Some(undo))
     }
 
-    /// Also returns the digest that an old journal may have for these inputs.
+    /// Makes the entry. For a journal that an earlier SDK release has begun, it also returns the digest as that release computed it.
     fn fan_out_entry<In: Serialize, Out>(
         &self,
         job: JobDefinition<In, Out>,
@@ -87,7 +89,7 @@ impl<T> Job<T> {
         let texts_by = |write: &dyn Fn(&In) -> Result<String, String>| -> Result<Vec<String>, String> {
             inputs.iter().map(|input| write(input.borrow()).map(|text| if text.is_empty() { "{}".to_owned() } else { text })).collect()
         };
-        // The digests of an old journal are those of durations and bytes in serde's form.
+        // Earlier releases wrote durations and bytes in serde's own form, which gives another digest.
         let old_inputs = self.has_old_journal().then(|| texts_by(&|input| as_object(serde_text_of(input)?)));
         let old_digest = old_inputs.and_then(Result::ok).map(|inputs| digest_of(&inputs));
         let all = texts_by(&object_text).and_then(|inputs| {
@@ -96,7 +98,7 @@ impl<T> Job<T> {
                 return Err(format!("expected call_all without a timeout, and with a concurrency from 1 to {CONCURRENCY_MAX}"));
             }
             let call = Some(options.entry_for(job.without_input(), &self.tenant_id)?);
-            // A checksum would tell something of sealed values.
+            // With a codec there is no checksum, because it would let the broker guess encrypted values.
             let digest = if self.coding().is_on() { 0 } else { digest_of(&inputs) };
             Ok(CallAllEntry { call, total: inputs.len() as u32, offset: 0, inputs, concurrency: concurrency.unwrap_or(0), digest })
         });
@@ -186,7 +188,7 @@ impl Replay {
 }
 
 impl Session {
-    /// Repeats the call until the attempt ends. Then the worker drops this future.
+    /// Reads one page of outcomes, with retries. If the attempt ends first, this never returns, and the worker drops the future.
     pub(super) async fn outcomes_page(self: &Arc<Self>, claim: &Claim, fan_out: u32, offset: u32) -> Result<Vec<JournalEntry>, Error> {
         let mut failures = 0;
         while let Some(token) = self.token_of_attempt(claim) {

@@ -1,4 +1,5 @@
-//! The broker's side of one journal, for tests. Its clock jumps to the next event whenever the job is parked.
+//! A fake of the broker's side of one job's journal, for tests of handlers. The journal records the handler's steps, sleeps, waits and
+//! calls. An entry is "open" until its result is known, and then "settled". Whenever the job only waits, the clock jumps to the next event.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use crate::contract::millrace::v1::sleep_entry::End;
 use crate::contract::millrace::v1::{CallEntry, EntryKind, FanOut, JournalEntry, JournalState, NewEntry, OpenEntries, Race};
 use crate::{FORMAT, JobError};
 
-/// Gets the JSON text of a call's input.
+/// Stands in for a called job: it maps the JSON text of the input to that of the result.
 pub(super) type Answer = Box<dyn FnMut(&str) -> Result<String, JobError> + Send>;
 
 pub(super) struct Mail {
@@ -22,7 +23,7 @@ pub(super) struct Mail {
 
 #[derive(Default)]
 struct Open {
-    /// What it settles as when it is due.
+    /// The entry that is recorded when it is due.
     entry: JournalEntry,
     due_at: Option<Duration>,
     /// The messages that end it.
@@ -40,9 +41,9 @@ pub(super) struct MemoryJournal {
     pub(super) mailbox: Vec<Mail>,
     /// By job type or process id.
     pub(super) answers: HashMap<String, Answer>,
-    /// By the number of their fan-out.
+    /// The outcomes of the children of each `call_all`, by its number.
     pub(super) outcomes: Vec<Vec<JournalEntry>>,
-    /// For the tests of the reader of old journals.
+    /// Pretends that an earlier SDK release has begun the journal, to test how such journals are continued.
     pub(super) is_old: bool,
     open: Vec<Open>,
     /// The races that have a winner.
@@ -71,7 +72,7 @@ impl MemoryJournal {
         self.open.clear();
     }
 
-    /// Returns the entries that the writer does not know.
+    /// Applies a write, and returns the settled entries that the writer does not have yet.
     pub(super) fn write(&mut self, write: Write) -> Vec<JournalEntry> {
         let known = write.known as usize;
         for new in write.entries {
@@ -92,7 +93,7 @@ impl MemoryJournal {
         let lost = JobError::of_type("Lost", "it has lost a race".to_owned());
         let has_lost =
             |open: &mut Open| open.entry.kind() != EntryKind::Step && open.race.names.iter().any(|name| self.decided.contains(name));
-        // A call has its result from the start, but only one that has become due counts as completed.
+        // A call's result is computed when it begins. One that loses before it is due has not completed, so it needs no undo.
         let unfinished = |open: Open| lost.written_into(JournalEntry { has_undo: None, ..open.entry });
         self.settled.extend(self.open.extract_if(.., has_lost).map(unfinished));
     }
@@ -144,7 +145,7 @@ impl MemoryJournal {
                     due(JobError::of_type("TimeoutError", "the call has timed out".to_owned()).written_into(entry), after(call.timeout_ms))
                 }
             },
-            // It announces an undo.
+            // An entry without a kind tells the broker that steps with an undo (a compensation) follow.
             None => due(entry, Some(now)),
         }
     }

@@ -1,7 +1,8 @@
-//! Durable steps. The rules are in docs/reference/steps.md.
+//! Durable steps, as handlers see them. The broker records the result of each step, sleep, wait and call in the job's journal. When the
+//! handler runs again (a replay), it gets the recorded results instead of repeating the work. The rules are in docs/reference/steps.md.
 //!
-//! A step, sleep, wait or call is an *operation*: a future that asks the [`Replay`] of its attempt for its entry in the job's journal. The
-//! driver polls the handler, and whenever that is idle, gives it one result, lets steps begin, or writes to the journal.
+//! Each such *operation* is a future that asks the step machine of its attempt ([`Replay`]) for its journal entry. The driver polls the
+//! handler, and whenever that is idle, gives it one result, lets steps begin, or writes to the journal.
 
 mod branches;
 #[cfg(feature = "testing")]
@@ -139,14 +140,14 @@ impl<T> Job<T> {
     /// Guards a change of the code while runs are open: `false` where this run had passed the place before the change, and
     /// otherwise `true`. Each replay gets the same answer. The name has 1 to 241 characters.
     ///
-    /// A run has one answer for each name, so in a loop pass `&keyed(name, round)`. A worker
-    /// that lacks a patch of the run hands it back.
+    /// A run has one answer for each name, so in a loop pass `&keyed(name, round)`. A worker whose code lacks a patch that the run has
+    /// taken leaves the run to other workers.
     pub fn patched(&self, name: &str) -> impl Future<Output = bool> + use<T> {
         Operation::new(self, format!("{PATCH_PREFIX}{name}")).patched("true")
     }
 
-    /// Takes the place of [`patched`](Self::patched) when no run needs the old code any more. It accepts the markers of earlier
-    /// runs, and writes none that a worker must know. Delete it when the runs that began before it have ended.
+    /// Takes the place of [`patched`](Self::patched) when no run needs the old code any more. It accepts the answers that earlier runs have
+    /// recorded, and records none that later code must ask for. Delete it when the runs that began before it have ended.
     pub fn deprecated_patch(&self, name: &str) -> impl Future<Output = ()> + use<T> {
         let marked = Operation::new(self, format!("{PATCH_PREFIX}{name}")).patched(DEPRECATED_PATCH);
         async { _ = marked.await }
@@ -189,7 +190,7 @@ impl<T> Job<T> {
         Operation::new(self, RESTART.to_owned()).restart(object_text(&input))
     }
 
-    /// A job that is only checked has no claim.
+    /// The job's codec settings. In `check_replay` the worker does not hold the job, so they come from the replay.
     pub(super) fn coding(&self) -> Coding {
         let of_replay = || self.signal.replay().get().map(|replay| &replay.coding);
         self.claim.as_ref().map(|claim| &claim.coding).or_else(of_replay).cloned().unwrap_or_default()

@@ -1,4 +1,9 @@
-//! The names of entries. A key is part of the name, so brokers, codecs and other workers need not know about keys.
+//! Names the entries of a job's journal, the broker's record of the handler's durable steps, sleeps, waits and calls. An entry is
+//! identified by its kind, its name and its occurrence, which counts the uses of that name from 1. The key of a loop's item is part of the
+//! name, so brokers, codecs and other workers need not know about keys.
+//!
+//! Names that begin with `millrace:` are those of the SDK's own entries. A "patch" records the answer of `job.patched`, which guards a
+//! change of the code. An "undo" is the compensation of a step.
 
 use std::fmt::Display;
 
@@ -12,21 +17,21 @@ pub(super) const NAME_MAX: usize = 256;
 pub(super) const PATCH_PREFIX: &str = "millrace:patch:";
 /// The value of the entry of a deprecated patch. A handler need not ask for that entry.
 pub(super) const DEPRECATED_PATCH: &str = r#""deprecated""#;
-/// The value for a false answer, which is recorded only after an interruption. A handler need not ask for it either.
+/// The value of a patch that has answered false, which is recorded only after an interrupted attempt. A handler need not ask for it.
 pub(super) const OLD_WAY: &str = "false";
-/// Begins a name that only a codec can read.
+/// Begins a name that is encrypted, so that only a codec can read it.
 pub(super) const SEALED: &str = "<sealed>";
-/// From this occurrence on, a step only holds a name for a codec.
+/// From this occurrence on, an entry is an extra one in which a codec stores the encrypted name of another.
 const HOLDER_OCCURRENCE: u32 = 1_000_000;
 pub(super) const RESTART: &str = "millrace:restart";
-/// Precedes the first step that has an undo.
+/// Tells the broker that steps with an undo follow.
 pub(super) const UNDO: &str = "millrace:undo";
-/// The broker adds it when it ends a run whose steps still run.
+/// The broker adds it to tell the worker that the run is ending and must be undone.
 pub(super) const UNDOING: &str = "millrace:undoing";
 pub(super) const UNDONE: &str = "millrace:undone";
 
-/// Tells a key apart from brackets that belong to a name, and so to the message of a wait. It never reaches a journal: Unicode
-/// reserves it for use within a program.
+/// Marks where a key begins, since a name may have brackets of its own, which then belong to the message name of a wait. The character
+/// never reaches a journal, and Unicode reserves it for use within a program.
 pub(super) const BEFORE_KEY: char = '\u{FDD0}';
 
 /// Kind, name and occurrence.
@@ -85,7 +90,7 @@ pub(super) fn is_internal(entry: &JournalEntry) -> bool {
     entry.occurrence >= HOLDER_OCCURRENCE || [UNDO, UNDOING].contains(&entry.name.as_str())
 }
 
-/// A hash stands for a list that is too long.
+/// The name of the entry that waits for these message names. A hash replaces a list that is too long.
 pub(super) fn receive_name(names: &[String]) -> String {
     let whole = format!("receive:{}", names.join(","));
     if whole.encode_utf16().count() <= NAME_MAX {

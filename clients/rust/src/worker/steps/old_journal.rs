@@ -1,6 +1,11 @@
-//! Continues journals of format 0, which SDKs of earlier releases have begun: docs/reference/steps.md, "Old journals". In that format names
-//! may repeat, a race has no entry, a step has one try by default, and a handler may drop an operation under a timer. Marks are extra
-//! entries that record such a drop, or that a failure has ended an attempt. For any other journal, these methods change nothing.
+//! Continues "old journals": those of format 0, which earlier SDK releases have begun. A journal is the broker's record of a handler's
+//! durable steps, sleeps, waits and calls, from which a replay gets their results. A "run" here is one call of the handler.
+//!
+//! In format 0, names may repeat, as in the rounds of a loop, and a race has no entry. A step has one try by default, and the job's next
+//! attempt repeats it under another name, as a "rerun". A handler may drop an operation under a timer such as `tokio::time::timeout`.
+//! "Marks" are extra entries that record such a drop, or that a failure has ended an attempt.
+//!
+//! For any other journal, these methods change nothing. See docs/reference/steps.md, "Old journals".
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +28,7 @@ use crate::contract::millrace::v1::{EntryKind, JournalEntry};
 const RERUN: &str = "millrace:rerun";
 /// The type of the failure in the mark of a dropped operation. Its value says how long the handler had waited, in ms.
 const DROPPED: &str = "Dropped";
-/// A replay waits so much longer for the handler's timer.
+/// A replay waits for the handler's timer as long as the earlier run did, plus this margin.
 const DROP_MARGIN: Duration = Duration::from_secs(2);
 
 const CHECKPOINT: &str = "the worker refused a checkpoint between steps, because the replays of this old journal may depend on it. \
@@ -31,17 +36,17 @@ const CHECKPOINT: &str = "the worker refused a checkpoint between steps, because
 
 #[derive(Default)]
 pub(super) struct OldJournal {
-    /// The position behind the entry that the handler got last.
+    /// The position after the entry that the handler got last.
     place: usize,
     /// The entries before this position are optional.
     passed: usize,
-    /// The positions of the failures after which the handler has asked only for earlier entries.
+    /// The positions of the failures that the handler has not gone on from: since then, it has asked only for earlier entries.
     unhandled: Vec<usize>,
     /// The wait that the error of the last failed step has asked for.
     pub(super) backoff: Option<Duration>,
     /// The requests that an earlier run has dropped: the position of the mark, and until when this run may take to do the same.
     dropped: BTreeMap<u64, (usize, Instant)>,
-    /// The step machine, and no timer or channel, has caused the handler's present polls, so a replay does the same in them.
+    /// The handler was woken by a result of the journal, not by a timer or a channel, so a replay will do what it does now.
     pub(super) is_ordered: bool,
     /// The number of the last request when the handler was last idle.
     idle_number: u64,
@@ -49,12 +54,13 @@ pub(super) struct OldJournal {
     overtaken_number: u64,
     /// An operation that the handler has dropped after a timer or a channel woke it, and that has no mark.
     unmarked_drop: Option<String>,
-    /// A patch has answered false, so a new run takes another way.
+    /// `job.patched` has answered false, so the handler runs the code from before a change, which no new run reaches.
     has_old_way: bool,
     tolerated: Option<String>,
 }
 
-/// Says that the failure at this position has ended an attempt. As a step, it would renew the attempts of the job.
+/// The mark which says that the failure at this position has ended an attempt. It is a sleep, because a successful step would reset the
+/// job's attempts.
 fn rerun_mark_of(position: usize) -> EntryId {
     (EntryKind::Sleep, RERUN.to_owned(), position as u32 + 1)
 }
@@ -76,7 +82,7 @@ fn is_mark(entry: &JournalEntry) -> bool {
 }
 
 impl OldJournal {
-    /// Notes what a new run would be refused for.
+    /// Records a mistake that only an old journal allows, so that `check_replay` can warn of it.
     pub(super) fn tolerate(&mut self, problem: String) {
         if !self.has_old_way {
             self.tolerated.get_or_insert(problem);
@@ -106,7 +112,8 @@ impl OldJournal {
 }
 
 impl Replay {
-    /// Each call has an occurrence of its own, and only a true answer has an entry. A false one shows in the entries that lie ahead.
+    /// Answers `job.patched`. Each call has an entry of its own, but only if the answer is true. It is false while entries lie ahead that
+    /// the handler has not asked for, which holds in each replay.
     pub(super) async fn old_patch(&self, name: &str, value: &str) -> bool {
         let origin = self.with(|run, journal| {
             let ahead = journal.settled.get(run.old.as_ref()?.place..run.replayed).unwrap_or_default();
@@ -136,7 +143,8 @@ impl Run {
         }
     }
 
-    /// The entries that the handler has passed may belong to removed steps. A new step beside them may be one under another name.
+    /// Makes the entries that the handler has passed optional, since their steps may have been removed from the code. It stops at a new
+    /// step, which may be one of them under another name.
     fn pass_old_entries(&mut self, journal: &Entries) {
         let Some(old) = &mut self.old else { return };
         // A loop in another order leads back, and the entries beyond that place then lie ahead again.
@@ -159,8 +167,8 @@ impl Run {
         self.old.as_mut().filter(|_| !overlaps).map(|old| old.tolerate(format!("'{name}': {problem}"))).is_some()
     }
 
-    /// Whether the handler only waits for further rounds of its loops. A loop with keys may come in another order, so the unread
-    /// entries of other items say nothing.
+    /// Whether the handler only waits for further rounds of its loops. A loop with keys may come in another order, so unread entries of
+    /// other items do not show that the code has changed.
     pub(super) fn only_adds_rounds(&self, journal: &Entries) -> bool {
         let is_round = |(_, name, occurrence): &EntryId| {
             let (base, key) = split(name);
@@ -173,7 +181,8 @@ impl Run {
         self.old.is_some() && !self.requests.is_empty() && self.requests.values().all(|request| is_round(&request.id))
     }
 
-    /// A checkpoint outlasts its step. One between steps would move the start of a loop, and must be neither saved nor ignored.
+    /// Saves the checkpoint of a running step, which in this format outlasts the step. One between steps stops the run: the journal does
+    /// not say whether earlier ones were saved, and a wrong guess could change the result.
     pub(super) fn admit_old_checkpoint(&mut self) -> Option<bool> {
         if self.any(Request::is_running) {
             return Some(false);
@@ -204,7 +213,8 @@ impl Run {
         let id = self.latest_rerun(journal, own);
         let mark = self.latest_rerun(journal, drop_mark_of(&id));
         self.execution.take(&mark);
-        // A step ends behind its mark only if the handler has come back to it.
+        // The mark counts if the operation has no result, or got it only after the mark. But a step with a result was polled to its end, so
+        // the handler had come back to it.
         let counts = |marked_at: &usize| journal.position(&id).is_none_or(|at| id.0 != EntryKind::Step && at > *marked_at);
         let old = self.old.as_mut().expect("it was checked");
         if let Some(marked_at) = journal.position(&mark).filter(counts) {
@@ -225,11 +235,11 @@ impl Run {
             && let Some(marked_at) = journal.position(&rerun_mark_of(position))
         {
             let rerun = follow_up_of(&own.1, "rerun", position);
-            // Steps to undo may lie behind the failure, and no rerun would begin.
+            // A run that is being undone starts no rerun. Its replay needs the recorded failure to reach the steps that followed it.
             if journal.is_undoing && journal.position(&rerun).is_none() && !is_mark(&journal.settled[position]) {
                 break;
             }
-            // The handler may not need its clean-up this time.
+            // The rerun may succeed, so the handler need not ask for the entries of its clean-up after the failure.
             journal.settled[position..=marked_at].iter().for_each(|between| _ = self.execution.take(&id_of(between)));
             latest = rerun;
         }
@@ -245,7 +255,8 @@ impl Run {
             return error;
         }
         let (mut failures, backoff) = (std::mem::take(&mut old.unhandled), old.backoff);
-        // An earlier run has gone on after the others, perhaps with an open wait that the journal does not name.
+        // Keep only new failures and the returned one. An earlier run has gone on after the others, perhaps to an open wait that is not
+        // listed.
         failures.retain(|at| *at >= self.replayed || Some(*at) == thrown);
         let handled = thrown.filter(|at| !failures.contains(at));
         failures.extend((self.given.max(self.replayed)..journal.settled.len()).filter(|at| is_final_failure(&journal.settled[*at])));
@@ -255,7 +266,7 @@ impl Run {
         }
         match (thrown, handled, backoff) {
             (None, ..) => error,
-            // What the handler did after the failure may have taken earlier steps back, so a person decides.
+            // The steps after the failure may have reverted earlier ones, so an incident lets a person decide.
             (_, Some(_), _) => JobError::stopped(&format!(
                 "{error}. The failure is in this old journal, because the handler went on after it. Retry the run to run the step \
                 again, or handle the failure, or return JobError::permanent"
@@ -265,8 +276,8 @@ impl Run {
         }
     }
 
-    /// The handler has its entry, or has dropped the operation. If a timer or a channel has caused that, a replay could not tell, and
-    /// would give the handler a late result.
+    /// A request has ended: the handler has its entry, or has dropped the operation. A drop that a timer or a channel has caused is noted
+    /// as a mistake, because a replay could not repeat it, and would give the handler a late result.
     pub(super) fn note_old_withdrawal(&mut self, journal: &Entries, number: u64, request: &Request) {
         self.pass_old_entries(journal);
         let Some(old) = &mut self.old else { return };
@@ -283,7 +294,8 @@ impl Run {
         }
     }
 
-    /// Nothing begins until the handler has dropped what an earlier run has. If it does not, an operation with a timeout has timed out.
+    /// Nothing new begins until the handler has dropped the operations that an earlier run dropped. If it keeps one that has a timeout of
+    /// its own, it gets a timeout as the result. Any other stops the run.
     pub(super) fn await_drops(&mut self, journal: &Entries, idle: &Idle) -> Option<Action> {
         let old = self.old.as_mut()?;
         let Some((&number, &(marked_at, until))) = old.dropped.iter().min_by_key(|(_, (marked_at, _))| *marked_at) else {

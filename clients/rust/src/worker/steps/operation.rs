@@ -1,5 +1,8 @@
 //! What the futures of all durable operations share: checking where and under which name they are made, and refusing mistakes. It also has
-//! the futures of sleeps, waits, restarts and patches.
+//! the futures of sleeps, waits, restarts and patches (`job.patched`, which guards a change of the code).
+//!
+//! Each operation has an entry in the job's journal, the broker's record from which a replay of the handler gets earlier results. A "turn"
+//! is one poll of the handler. An "old journal" was begun by an earlier SDK release, whose rules differ.
 
 use std::fmt::Display;
 use std::future::{pending, poll_fn};
@@ -43,7 +46,8 @@ pub(super) struct Operation {
 
 impl Drop for Operation {
     fn drop(&mut self) {
-        // A disabled branch of `select!` is never polled either, but it lives until a later turn.
+        // Dropped unpolled in the turn that made it, so an `.await` is missing. A disabled branch of `select!` is never polled either, but
+        // it lives until a later turn.
         if let (Some(replay), Some(turn)) = (&self.replay, self.unpolled_since) {
             let mut run = replay.lock();
             if run.turn.number == turn {
@@ -107,7 +111,7 @@ impl Operation {
         if entry.value.is_empty() { None } else { Some(self.decoded(&entry.value, read_object).await) }
     }
 
-    /// Its name may repeat.
+    /// Waits for a message to the run. Unlike that of other waits, its name may repeat.
     pub(super) async fn receive<V: DeserializeOwned>(
         mut self,
         names: Vec<String>,
@@ -139,7 +143,7 @@ impl Operation {
         self.refuse("expected the journal to end at a restart, but it has a call of that name. Rename the call").await
     }
 
-    /// `value` is that of the marker of a true answer.
+    /// Returns whether the run takes the new code. `value` is what the journal records for a true answer.
     pub(super) async fn patched(mut self, value: &'static str) -> bool {
         self.note_polled();
         if self.name == PATCH_PREFIX {
@@ -239,7 +243,7 @@ impl Operation {
         self.stop(problem, true).await
     }
 
-    /// See [`Run::stop`].
+    /// Ends the run with an incident or, if `is_unfit`, hands it back for another worker. It never returns.
     pub(super) async fn stop<V>(&self, problem: &str, is_unfit: bool) -> V {
         let Some(replay) = &self.replay else { return self.refuse(problem).await };
         replay.lock().stop(format!("the worker refused '{}': {problem}", self.name), is_unfit);
@@ -255,7 +259,7 @@ impl Operation {
             let mut run = replay.lock();
             run.stop(refusal.clone(), false);
             if Scope::current() != Scope::Handler(self.signal.identity()) {
-                // The step that awaits this would never end.
+                // This may be inside a step, which would then never end, so running steps are aborted.
                 run.abort(Request::is_running);
             }
             run.state == State::Ended

@@ -1,4 +1,5 @@
-//! What a handler passes to its steps, and gets from them.
+//! The types that a handler passes to its durable steps and waits, and gets from them. The broker records their results in the job's
+//! journal, so that a handler that runs again (a replay) gets the same ones.
 
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ use crate::contract::millrace::v1::WaitEntry;
 pub struct Step {
     /// The idempotency key: `<job id>:<name>:<occurrence>`. It is the same in all tries and attempts.
     pub id: String,
-    /// For code that cannot be dropped. It is also set when the step is dropped, as after a lost race.
+    /// Tells work that outlives the step's future, such as a thread, to stop. It is also set when the step is dropped, as after a lost
+    /// race.
     pub signal: Signal,
 }
 

@@ -1,4 +1,5 @@
-//! Refuses the result of a step that would come back from its JSON as another value.
+//! Refuses the result of a durable step that would come back from its JSON as another value. The result is recorded as JSON, and the
+//! handler always gets it from there.
 //!
 //! The types need not have `PartialEq`, so it compares hashes of what serde shows of both values. That is more than their JSON has:
 //! also `Some` and the names of types. The order of items does not count, because that of a `HashSet` changes.
@@ -18,12 +19,13 @@ pub(super) fn read_result<V: DeserializeOwned>(text: &str) -> Result<V> {
     crate::standard_form::read(if text.is_empty() { "null" } else { text })
 }
 
-/// A text that cannot be read at all is kept. It is refused when it comes back, and a corrected type finds it without a second run.
+/// The JSON text to record. A text that cannot be read at all is still recorded: the run stops when it comes back, and once the type is
+/// corrected, it goes on without repeating the step.
 pub(super) fn result_text<V: Serialize + DeserializeOwned>(value: &V) -> std::result::Result<String, String> {
     let reads_back = |text: &str| read_result::<V>(text).ok().map(|copy| copy.serialize(Shape).ok() == value.serialize(Shape).ok());
     let mut text = text_of(value)?;
     if reads_back(&text) != Some(true) {
-        // An untagged enum does not take the texts of durations and bytes.
+        // The SDK's strings for durations and bytes do not read back into an untagged enum, so try serde's own form.
         text = serde_text_of(value)?;
         if reads_back(&text) == Some(false) {
             return Err(CHANGED.to_owned());
@@ -57,7 +59,7 @@ macro_rules! leaves {
     )*};
 }
 
-/// A number may come back with another width.
+/// Hashes values by their text, because a number may come back with another width.
 macro_rules! texts {
     ($($method:ident($type:ty))*) => { leaves! { $($method(value: $type) => value.to_string();)* } };
 }

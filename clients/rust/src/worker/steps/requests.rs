@@ -1,4 +1,6 @@
-//! How an operation asks the step machine for its entry.
+//! How a durable operation (a step, sleep, wait or call) asks for its entry in the job's journal, the broker's record of these operations.
+//! The step machine (`Replay`) keeps the requests, and hands the entries to the handler one at a time, so that each replay goes the same
+//! way. A "turn" is one poll of the handler. An "undo" is the compensation of a step or call.
 
 use std::future::{pending, poll_fn};
 use std::pin::pin;
@@ -20,7 +22,7 @@ use crate::contract::millrace::v1::{EntryKind, JournalEntry, NewEntry};
 pub(super) enum Stage {
     /// A step whose code may not begin yet.
     Held,
-    /// A step that begins when the write with its start mark is answered.
+    /// A step that is about to begin. If it has an undo, the broker must first confirm a mark which says that it starts.
     Marked,
     Running,
     /// A step whose result is not needed any more.
@@ -37,7 +39,7 @@ pub(super) enum Stage {
 /// Where in its handler an operation was made.
 #[derive(Clone)]
 pub(super) struct Origin {
-    /// How many settled entries the handler had been given.
+    /// How far into the journal's results the handler had got.
     pub(super) began_after: usize,
     pub(super) branch: Option<Arc<Branch>>,
     /// Its last entry decides the race of its branch.
@@ -55,9 +57,10 @@ pub(super) struct Request {
     pub(super) awaited: Option<Awaited>,
     /// Set while the handler awaits its code.
     pub(super) running: Option<Awaited>,
-    /// Those of a fan-out, once they are read.
+    /// The outcomes of the children of a `call_all`, once they are read.
     pub(super) outcomes: Option<Vec<JournalEntry>>,
-    /// The last turn in which it was polled, unless its branch is polled only on demand.
+    /// The last turn in which it was polled. `None` if it has a waker of its own, as in `FuturesUnordered`, and so is not polled in each
+    /// turn.
     pub(super) polled_in: Option<u64>,
 }
 
@@ -111,7 +114,7 @@ fn has_timeout(entry: &NewEntry) -> bool {
 }
 
 impl Replay {
-    /// Asks for the next occurrence.
+    /// Asks for the entry of the next use of this kind and name.
     pub(super) fn ask(&self, kind: EntryKind, name: &str, mut stage: Stage, origin: Origin) -> Asked<'_> {
         self.with(|run, journal| {
             run.last_number += 1;
@@ -227,7 +230,7 @@ impl Asked<'_> {
         self.replay.lock().requests.entry(self.number).and_modify(|request| request.stage = Stage::Aborted);
     }
 
-    /// Those of a fan-out whose entry was handed over.
+    /// The outcomes of the children of a `call_all` whose entry was handed over.
     pub(super) fn outcomes(&self) -> Vec<JournalEntry> {
         self.replay.lock().requests.get_mut(&self.number).and_then(|request| request.outcomes.take()).unwrap_or_default()
     }

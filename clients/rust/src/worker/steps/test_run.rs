@@ -1,4 +1,5 @@
-//! Runs a handler through the step machine, with its journal in memory.
+//! Tests a handler with durable steps without a broker. The handler runs through the worker's real step machine, but its journal, the
+//! record from which a replay gets the results of earlier steps, is kept in memory.
 
 use std::future::ready;
 use std::marker::PhantomData;
@@ -29,9 +30,9 @@ use crate::worker::attempt::Contained;
 use crate::worker::job::result_text;
 use crate::{Job, JobError, RunInfo, Signal, Task};
 
-/// It ends the test of an endless loop.
+/// A test fails after so many replays, so that an endless loop does not hang it.
 const REPLAYS_MAX: u32 = 1_000;
-/// As for an enqueued job.
+/// The default attempts of an enqueued job.
 const ATTEMPTS: u32 = 20;
 
 /// Tests a handler with steps, sleeps, waits and calls, without a broker. It is replayed between any two steps, and
@@ -187,7 +188,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
                 Action::Wait(until) => {
                     let began_at = Instant::now();
                     replay.wait(until).await;
-                    // A sleep must win its race with a step that hangs.
+                    // Real waiting advances the fake clock too, so that a sleep can win its race against a step that hangs.
                     self.journal.now += until.filter(|at| *at <= Instant::now()).map_or(Duration::ZERO, |at| at - began_at);
                 }
                 Action::Finish => break Err(JobError::permanent("the handler was dropped before its end")),
@@ -246,7 +247,7 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
     }
 }
 
-/// A fan-out is sent in parts.
+/// Checks the sizes of entries. A `call_all` is exempt, because a worker sends it in parts.
 fn check_entries(write: &Write) -> Result<(), JobError> {
     let checked = write.entries.iter().filter(|entry| entry.call_all.is_none()).try_for_each(|entry| check_size(entry.encoded_len()));
     checked.map_err(|problem| JobError::permanent(format!("the broker refused to write the journal: {problem}")))

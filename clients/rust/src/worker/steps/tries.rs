@@ -1,4 +1,6 @@
-//! The future of a step: its tries, and the code of each.
+//! The future of a durable step: it runs the user's code, retries it, and records each try in the job's journal. The journal is the
+//! broker's record, from which a replay of the handler gets those outcomes again. An "undo" is the compensation of a step. An "old journal"
+//! was begun by an earlier SDK release, in which a step's name may repeat, once for each "round" of a loop.
 
 use std::future::{pending, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -30,12 +32,12 @@ const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_se
 /// The type of the failure of a step that has panicked.
 const PANIC: &str = "panic";
 
-/// The value of a failed try. It says whether another one follows, so that other tries in the code do not change the past.
+/// The value that is stored with a failed try. It says whether a retry follows, so a later change of the attempts does not change a replay.
 pub(super) fn retry_mark(is_retried: bool) -> &'static str {
     if is_retried { r#"{"retried":true}"# } else { r#"{"retried":false}"# }
 }
 
-/// `None` for a failure that ends the tries, and for some of an old journal.
+/// Whether a retry follows this try. `None` if its failure is never retried, or if an early release has not recorded that.
 pub(super) fn retry_mark_of(entry: &JournalEntry) -> Option<bool> {
     [true, false].into_iter().find(|is_retried| !ends_tries(entry) && entry.value == retry_mark(*is_retried))
 }
@@ -101,7 +103,7 @@ where
         Some(at) => timeout_at(at, work).await.ok(),
         None => Some(work.await),
     };
-    // Code that obeys its signal may return half of its work.
+    // The handler was told to stop. Code that obeys its signal may return a partial result, which must not be recorded.
     if of_handler.peek().is_some() {
         return pending().await;
     }
@@ -182,13 +184,14 @@ impl Operation {
             if entry.failure.is_none() {
                 return Ok(self.decoded(&entry.value, read_result).await);
             }
-            // The journal decides. What the code says counts only for a failure of an old journal that has no mark.
+            // The journal says whether a retry follows. The step's attempts decide only for a failure of an old journal that does not say
+            // so.
             let has_more_tries = || self.has_old_journal() && count < plan.attempts() && !is_next_a_round();
             if !retry_mark_of(&entry).unwrap_or_else(|| !ends_tries(&entry) && has_more_tries()) {
                 if let Some(old) = replay.map(|replay| replay.lock()).as_mut().and_then(|run| run.old.as_mut()) {
                     old.backoff = original.as_ref().and_then(JobError::backoff);
                 }
-                // The handler of an old journal may have caught the panic.
+                // Earlier releases passed a step's panic on to the handler, which may have caught it, so a replay must panic too.
                 if let Some(failure) = entry.failure.as_ref().filter(|failure| failure.r#type == PANIC && self.has_old_journal()) {
                     resume_unwind(Box::new(failure.message.clone()));
                 }
@@ -233,7 +236,7 @@ impl Operation {
         if !ends_tries(&entry) {
             entry.value = retry_mark(!is_last).to_owned();
         }
-        // A codec takes sealed values out of the message, and the first run must get what a replay does.
+        // A codec redacts encrypted values in the stored message. Do the same here, so that the first run gets what a replay will.
         if let Some(mut failure) = entry.failure.clone().filter(|_| self.coding.is_on()) {
             failure.message = self.coding.redact(&failure.message);
             if let Ok(read) = self.coding.decode_entry(JournalEntry { failure: Some(failure), ..Default::default() }).await {

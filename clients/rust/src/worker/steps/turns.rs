@@ -1,8 +1,10 @@
-//! Polls a handler until it is idle.
+//! Polls a handler with durable steps until it is idle, and finds out whether it waits only for durable operations. Each poll is a "turn".
 //!
-//! A future that is pending must keep the waker of its latest poll, or it can never go on. Operations do without that waker, because the
-//! driver polls the handler whenever it has something for them. So once the waker is gone, parking can cut nothing off, and
-//! the idle time is skipped. A waker that is still there proves nothing, so no job fails because of it.
+//! A job that only waits is "parked": its handler is dropped, and replayed later. That would cut off anything else that the handler awaits,
+//! so the worker normally lets it idle for a while first. The waker of a turn shows when that is unnecessary. An ordinary pending future
+//! must keep the waker of its latest poll, but operations do not keep it, because the worker polls the handler whenever it has a result for
+//! them. So once the waker is gone, the job can be parked at once. A waker that is still there proves nothing, so no job fails because of
+//! it.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -93,7 +95,7 @@ pub(super) enum Awaited {
 
 pub(super) struct PolledHandler<'a> {
     work: Contained,
-    /// The result of the handler waits for its losers.
+    /// The handler's result, which is held back until the steps that have lost a detached race (`losers`) have finished.
     result: Option<Result<String, JobError>>,
     losers: Vec<Loser>,
     scope: Scope,
@@ -129,14 +131,14 @@ impl<'a> PolledHandler<'a> {
             }
             self.idle_since = Instant::now();
             is_in_doubt = is_woken && self.needs_further_poll();
-            // The runtime defers the wakes of a handler that yields.
+            // Tokio defers the wake of a handler that has yielded, so yield too before looking at `woken` again.
             yield_now().await;
         }
         None
     }
 
-    /// A poll in which the handler has gone on also shows what it is done with: a step that it has set aside, or a channel that
-    /// keeps the waker. The next one shows only what it awaits.
+    /// Whether one more poll is needed to see what the handler awaits. A poll in which it has made progress also touches things that it is
+    /// done with, such as a step that it has set aside, or a channel that keeps the waker.
     fn needs_further_poll(&self) -> bool {
         let (is_at_rest, run) = (self.is_at_rest(), self.replay.lock());
         run.old.as_ref().is_some_and(|old| old.expects_drop()) || !(is_at_rest || run.has_lazy_branches() || run.any(Request::is_running))

@@ -1,5 +1,6 @@
-//! Runs the undos of a run that was canceled or has failed for good. The journal says which steps and calls have an undo, but not its
-//! code, so the handler is first replayed until it has passed each of these closures again.
+//! Runs the undos (saga compensations) of a run that was canceled or has failed for good. The job's journal, the broker's record of its
+//! steps and calls, says which of them have an undo, but cannot hold the code. So the handler is first replayed with the recorded results,
+//! until it has supplied each of these closures again. A "fan-out" is a `call_all`, whose children are undone one by one.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::future::ready;
@@ -85,7 +86,8 @@ impl Undos {
         Self { missing: due.map(|(position, _)| position).collect(), noted: BTreeMap::new() }
     }
 
-    /// Takes the undo if this entry needs one. The handler only has to ask for the entry: the loser of a race never gets it.
+    /// Collects the undo if this entry needs one. That happens when the handler asks for the entry, because the loser of a race never gets
+    /// it.
     pub(super) fn note(&mut self, journal: &Entries, id: &EntryId, undo: &mut Option<Undo>) {
         if let Some(position) = journal.position(id)
             && let Some(undo) = undo.take_if(|_| self.missing.remove(&position))
@@ -117,7 +119,7 @@ pub(super) struct Undone {
     /// What the journal gets.
     pub(super) entry: Option<NewEntry>,
     pub(super) error: Option<JobError>,
-    /// The pause before its next try, which operations no attempt of the job.
+    /// The pause before its next try, which uses no attempt of the job.
     pub(super) pause: Option<Duration>,
 }
 
@@ -168,8 +170,8 @@ impl Replay {
         Err(JobError::stopped(&problem))
     }
 
-    /// Tries an undo once. `later` are those that would follow. The journal counts the tries of a step that has its own attempts. Any
-    /// other undo uses those of the job.
+    /// Tries an undo once. `later` are those that would follow. If the step has its own attempts, its undo gets as many tries, which are
+    /// counted in the journal. Any other failed undo uses an attempt of the job.
     pub(super) async fn run_undo(&self, signal: &Signal, undo: PendingUndo, later: &VecDeque<PendingUndo>) -> Undone {
         let (PendingUndo { code, key, plan, name, record, result }, began_at) = (undo, Instant::now());
         let undone = run_limited(signal, format!("{key}:undo"), plan.own.timeout, |argument| code(&result, argument)).await;

@@ -1,6 +1,8 @@
-//! Decides how long a handler that only waits is kept before its job is parked, which drops it. It is kept for an idle time if it may also
-//! await something that is no operation. With a long journal it also "stays" for a moment while the broker holds the parking write, which
-//! can save a replay. Meanwhile other jobs can use its slot.
+//! Decides how long a handler that waits for a durable sleep, message or call is kept in memory before its job is "parked". Parking drops
+//! the handler and ends the lease. When the wait is over, the handler is replayed from its journal, the broker's record of its steps.
+//!
+//! The handler is kept for an idle time if it may also await something else, which parking would cut off. With a long journal, it also
+//! "stays" for a moment while the broker delays the parking, which can save a replay. Meanwhile other jobs can use its concurrency slot.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,16 +16,16 @@ use crate::worker::signal::StopReason;
 
 /// Parking drops the handler with all that it awaits, so it gets this long to go on.
 pub(super) const IDLE_TIME: Duration = Duration::from_secs(60);
-/// How long the broker may hold a write that parks.
+/// The longest stay.
 const STAY_MAX: Duration = Duration::from_secs(2);
-/// A shorter journal is cheap to replay.
+/// The fewest entries with which a handler stays. A shorter journal is cheap to replay.
 const STAY_ENTRIES_MIN: u32 = 16;
 
 pub(super) const AWAITS_NO_STEP: &str = "it awaited something that is no step while a sleep, wait or call was open. Put that into a step, \
     and limit a wait with Wait::timeout or job.sleep";
 pub(super) const WAS_IDLE: &str = "job parked after its idle time. Whatever it awaited that is no step was dropped, and runs again only \
     when a sleep, wait or call ends. Put that into a step, limit a wait with Wait::timeout or job.sleep, and fan out with call_all";
-/// A spawned task that the handler does not await gives no sign, so each job that only a message can wake gets this line.
+/// The worker cannot see a spawned task that the handler does not await, so it logs this for a job that only a message can wake.
 pub(super) const NEEDS_MESSAGE: &str = "only a message ends this wait. Parking drops the handler, and with it a JoinSet and its tasks, \
     so ask for that message in a step, or give the wait a timeout";
 
@@ -65,7 +67,7 @@ impl Session {
         lends
     }
 
-    /// How long the broker may hold a write that parks a job with so many settled entries.
+    /// Begins a stay for a job with so many recorded results, and returns its length. `None` if the job must be parked at once.
     pub(super) fn begin_stay(&self, claim: &Claim, settled: u32) -> Option<Duration> {
         if settled < STAY_ENTRIES_MIN || self.settings.replays_each_step {
             return None;

@@ -6,17 +6,22 @@ import java.util.List;
 import java.util.concurrent.locks.Condition;
 
 /**
- * The thread of a handler, or of one operand of {@link Job#all} or {@link Job#race}. Only one runs
- * code outside of steps at a time (it "has the turn"), so a replay goes the same way. The lock of
- * the journal guards it.
+ * The thread of a handler with durable steps, or of one operand of {@link Job#all} or {@link
+ * Job#race}. The broker records the handler's operations (steps, sleeps, waits and calls) in the
+ * job's journal, and a replay must make them in the same order. So only one branch runs code
+ * outside of steps at a time: it "has the turn". The lock of the journal guards this object.
  */
 final class Branch {
-  /** What an operand is to its race. */
+  /** How an operand wins its race. */
   enum Form {
-    /** Its only operation decides the race. */
+    /** It makes one operation, and wins as soon as the broker has the result of that. */
     SINGLE,
+    /** It makes any number of operations, and wins when its return is recorded. */
     FUNCTION,
-    /** A function that may have been meant as a single operation. */
+    /**
+     * A function that the user has not declared as either form. It must not wait for a message,
+     * because a losing function keeps what it has received.
+     */
     UNDECLARED
   }
 
@@ -41,7 +46,7 @@ final class Branch {
   /** It gets no result any more, and begins nothing. */
   boolean isDropped;
 
-  /** It runs the code of a step or an undo. */
+  /** It runs the code of a step, or of a step's undo (compensation). */
   boolean isInStep;
 
   boolean hasOperation;
@@ -65,7 +70,7 @@ final class Branch {
     return form == Form.UNDECLARED || parent != null && parent.isUndeclared();
   }
 
-  /** The outermost first. */
+  /** The names of the races around this branch, the outermost first. */
   List<String> races() {
     var names = parent == null ? new ArrayList<String>() : parent.races();
     if (race != null) {

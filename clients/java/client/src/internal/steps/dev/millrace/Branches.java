@@ -6,17 +6,25 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Says which branch of a handler may run. Callers hold the lock of the journal. */
+/**
+ * Schedules the branches of a handler with durable steps: its own thread, and one for each operand
+ * of {@code job.all} or {@code job.race}. A replay of the handler must go the same way as its first
+ * run, so only one branch runs at a time: it "has the turn". If none has, the handler is idle.
+ * Callers hold the lock of the job's journal, the record of its steps.
+ */
 final class Branches {
   final Branch root;
 
   private final Journal journal;
   private final Map<Thread, Branch> byThread = new HashMap<>();
 
-  /** Operands that have not started, and branches whose operands have ended. */
+  /**
+   * The branches that get the turn next: operands that have not started, and branches whose
+   * operands have ended.
+   */
   private final Deque<Branch> next = new ArrayDeque<>();
 
-  /** Null while the handler is idle. */
+  /** The branch that has the turn, or null while the handler is idle. */
   private Branch active;
 
   Branches(Journal journal, Thread handler) {
@@ -49,7 +57,7 @@ final class Branches {
     return branch.equals(active);
   }
 
-  /** They run in this order, before all others. */
+  /** Queues these branches to get the turn in this order, before all others. */
   void putFirst(List<Branch> branches) {
     for (var index = branches.size() - 1; index >= 0; index--) {
       next.push(branches.get(index));
@@ -64,7 +72,9 @@ final class Branches {
     }
   }
 
-  /** Null leaves the handler idle. */
+  /**
+   * Gives the turn to a branch, and starts its thread if necessary. Null leaves the handler idle.
+   */
   void give(Branch branch) {
     active = branch;
     if (branch == null) {
@@ -77,7 +87,7 @@ final class Branches {
     }
   }
 
-  /** Lets each see whether it must unwind. */
+  /** Wakes all waiting branches, so that those that are no longer needed throw and end. */
   void signalAll() {
     byThread.values().forEach(branch -> branch.signal.signal());
   }

@@ -17,7 +17,10 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
- * One use of {@link Job#callAll}: makes the parts of its inputs, and reads its outcomes.
+ * One use of {@link Job#callAll}: a "fan-out", which starts a child job for each input. It is a
+ * single entry of the job's journal, the broker's record from which a replay of the handler gets
+ * earlier results. This class splits the inputs into parts that fit into requests, and decodes the
+ * children's outcomes.
  *
  * @param <O> the type of a result
  */
@@ -47,7 +50,7 @@ final class CallAll<O> {
     return job.resultType;
   }
 
-  /** Whether the entry was made of these inputs. */
+  /** Whether the recorded entry has these inputs. A digest of 0 matches any other. */
   boolean fits(JournalEntry entry, int digest) {
     var fanOut = entry.getFanOut();
     return entry.hasFanOut()
@@ -62,7 +65,7 @@ final class CallAll<O> {
         : new CallOutcome<>(Entries.<O>valueOf(journal, entry, job.resultType), null);
   }
 
-  /** Gives an outcome the form of the entry of a single call. */
+  /** Decodes a child's outcome with the job's codec, as if it were the entry of a single call. */
   static JournalEntry revealed(Journal journal, JournalEntry outcome) {
     return journal.revealed(outcome.toBuilder().setKind(EntryKind.ENTRY_KIND_CALL).build());
   }
@@ -95,7 +98,10 @@ final class CallAll<O> {
     return parts;
   }
 
-  /** A checksum would tell something about sealed values, so there is none with a codec. */
+  /**
+   * The checksum by which a replay notices changed inputs. It is 0 with a codec, because it would
+   * let the broker guess encrypted values.
+   */
   int digest() {
     if (json.hasCodec()) {
       return 0;

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.function.IntFunction;
 
 /**
- * The undo that a handler has passed to a call or fan-out.
+ * The undo (saga compensation) that a handler has passed to {@code job.call} or {@code
+ * job.callAll}. If the calling run is cancelled or fails for good, it runs once for each child job
+ * that has completed.
  *
  * @param ofChild gives the code for the child with an index
  * @param discardsFuture whether that code ends with a future that nobody waits for
@@ -30,7 +32,7 @@ record CallUndo<O>(IntFunction<Step.Undo<O>> ofChild, boolean discardsFuture) {
         DiscardedFutures.endsWithOne(undo));
   }
 
-  /** Tells the broker in each part of a new call that it has an undo. */
+  /** Marks a new call as having an undo. A {@code callAll} is sent in several parts. */
   List<NewEntry.Builder> marked(List<NewEntry.Builder> parts) {
     if (discardsFuture) {
       throw new IllegalArgumentException(DiscardedFutures.PROBLEM);

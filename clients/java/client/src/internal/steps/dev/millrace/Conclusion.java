@@ -4,8 +4,13 @@ import dev.millrace.Execution.End;
 import java.util.Map;
 
 /**
- * Winds an execution down after its handler has returned or thrown, and decides the outcome. The
- * handler's own counts unless it has skipped entries of its journal, or was refused.
+ * Winds down an execution (one call of a handler with durable steps) after the handler has returned
+ * or thrown, and decides the job's outcome.
+ *
+ * <p>The handler's own outcome counts, with two exceptions. The worker may have stopped the handler
+ * for a mistake. Or the handler has not asked for every entry of its journal, the broker's record
+ * of its earlier steps: its code is then "unfit", and the run goes to another worker. An "undo" is
+ * the compensation of a step.
  */
 final class Conclusion {
   /** How far a chain of causes is followed. It can be a cycle. */
@@ -23,7 +28,7 @@ final class Conclusion {
     this.failures = failures;
   }
 
-  /** {@code thrown} is null after a return. Throws any other outcome. */
+  /** Throws if the outcome is not the handler's own. {@code thrown} is null after a return. */
   void finish(Throwable thrown) throws Exception {
     journal.lock.lock();
     try {
@@ -64,7 +69,8 @@ final class Conclusion {
     } else if (execution.old != null) {
       execution.old.markReruns(thrown, execution.outgoing);
     }
-    // A manual retry depends on what began after the failure that ends the run.
+    // Tell the broker which step's failure ends the run. A manual retry repeats that step if
+    // nothing began after it.
     var cause = thrown instanceof BpmnError ? null : thrown;
     for (var depth = 0; cause != null && depth < CAUSES_MAX; depth++) {
       if (failures.containsKey(cause)) {
@@ -94,7 +100,7 @@ final class Conclusion {
     }
   }
 
-  /** Runs the undos if they are due. */
+  /** Waits for running steps and writes. If the run is being undone, this thread runs the undos. */
   private void awaitEnd() {
     try {
       execution.awaitTurn(execution.branches.root, null);

@@ -6,9 +6,10 @@ import dev.millrace.contract.v1.JournalState;
 import java.util.Base64;
 
 /**
- * What a worker must know of the journal of a job before its handler makes a step.
+ * What a worker must know of a job's journal before the handler starts. The journal is the broker's
+ * record of the handler's durable steps, sleeps, waits and calls, and comes in a header of the job.
  *
- * @param isOld the journal has format 0
+ * @param isOld an earlier SDK release has begun the journal, in format 0, whose rules differ
  */
 record Delivery(boolean isOld, boolean hasEntries, boolean isUndoing) {
   static Delivery of(ActivatedJob wire, Json json) {
@@ -19,7 +20,7 @@ record Delivery(boolean isOld, boolean hasEntries, boolean isUndoing) {
       var state = stateOf(wire, json);
       return new Delivery(isOld(state), hasEntries(state), state.getUndoing());
     } catch (IllegalArgumentException e) {
-      // The first step reports it.
+      // The header cannot be read. The handler's first step reports that.
       return new Delivery(false, true, false);
     }
   }
@@ -37,7 +38,10 @@ record Delivery(boolean isOld, boolean hasEntries, boolean isUndoing) {
     return state.getSettledCount() + state.getOpen().getEntriesCount() > 0;
   }
 
-  /** The broker states format 0 only if no settled entry shows it. */
+  /**
+   * The field {@code edition} is the format. A journal with entries but without that field has
+   * format 0.
+   */
   static boolean isOld(JournalState state) {
     return state.hasEdition() ? state.getEdition() == 0 : hasEntries(state);
   }

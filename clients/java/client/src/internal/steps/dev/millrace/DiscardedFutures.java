@@ -19,9 +19,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
- * Finds the future in {@code step -> mailer.sendAsync()}. The compiler discards it, so the step
- * would succeed whatever becomes of the mail. An overload that takes the future would make {@code
- * step -> voidCall()} ambiguous, so only the class file can tell.
+ * Detects a durable step whose code ends with a future that nobody waits for, as in {@code step ->
+ * mailer.sendAsync()}. The compiler discards the future, so the step would succeed whatever becomes
+ * of the mail. An overload that takes the future would make {@code step -> voidCall()} ambiguous,
+ * so only the class file can tell.
  */
 final class DiscardedFutures {
   static final String PROBLEM =

@@ -7,9 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Drives an {@link Execution}. Whenever the handler is idle, it takes one action: it gives a branch
- * its result, lets steps start, writes to the journal, or parks the job. It has a thread of its
- * own, which no interrupt of the handler reaches, and holds the lock of the journal.
+ * Drives an {@link Execution}: one call of a handler over its job's journal, the broker's record of
+ * the handler's steps, sleeps, waits and calls. An entry "settles" when its result is known.
+ *
+ * <p>Whenever the handler is idle, the driver takes one action: it gives a branch (a thread of the
+ * handler) its result, lets steps start, writes to the journal, or "parks" the job, which ends the
+ * lease until an entry settles. It has a thread of its own, which no interrupt of the handler
+ * reaches, and holds the lock of the journal.
+ *
+ * <p>An "undo" is the compensation of a step. A "patch" guards a change of the handler's code.
  */
 final class Driver {
   private final Execution execution;
@@ -18,8 +24,8 @@ final class Driver {
   private final Outgoing outgoing;
 
   /**
-   * Steps with an undo. They start once the broker has confirmed their start mark, which tells it
-   * that they may have had an effect.
+   * Steps with an undo that are about to start. The broker must first confirm a "start mark" for
+   * each, so that it knows of a possible effect even if no result ever arrives.
    */
   private final List<Request> marked = new ArrayList<>();
 
@@ -91,7 +97,8 @@ final class Driver {
       execution.endWith(End.GIVEN_BACK, null);
       return;
     }
-    // A cancellation may still come, and needs the results of the steps with an undo.
+    // A restart waits for running steps with an undo: a cancellation may still come, and would need
+    // their results.
     if (fresh.stream().anyMatch(Request::isRestart)
         && execution.running.stream().anyMatch(step -> step.hasUndo)) {
       writeOrWait();
@@ -214,7 +221,7 @@ final class Driver {
     } catch (JobFailure e) {
       breakWith(e);
     } catch (RuntimeException e) {
-      // Codecs, authentication and interceptors of calls are code of the user.
+      // Codecs, authentication and interceptors of calls are user code, which may throw anything.
       breakWith(JobFailure.refused("a write", e));
     }
     return false;

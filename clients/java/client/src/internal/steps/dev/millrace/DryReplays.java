@@ -19,11 +19,16 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Replays the journals of open runs in a session that takes no jobs and writes nothing. */
+/**
+ * Tests a handler's code against the unfinished runs of its job type, as before a deployment. It
+ * replays the handler over each run's journal, the broker's record of its durable steps, in a
+ * worker session that takes no jobs and writes nothing. A run that the code could not continue is a
+ * "departure".
+ */
 final class DryReplays {
   private static final Duration RUN_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Nothing renews it, so it outlasts the timeout. */
+  /** The pretended lease of a replayed job. Nothing renews it, so it must outlast the timeout. */
   private static final Duration LEASE = RUN_TIMEOUT.multipliedBy(2);
 
   /** A failed run is open while it has an incident. */
@@ -88,7 +93,10 @@ final class DryReplays {
     return new ReplayReport(checked, List.copyOf(departures));
   }
 
-  /** Code outside of steps must not run here for the first time. */
+  /**
+   * Whether there is something to replay. With an empty journal, code outside of steps would run
+   * here for the first time, with real effects.
+   */
   private static boolean hasPast(JournalState journal) {
     return !journal.getUndoing() && Delivery.hasEntries(journal);
   }

@@ -21,7 +21,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
-/** Makes the entries of a journal from what a handler gives, and reads them for it. */
+/**
+ * Converts between a handler's arguments and results and the entries of its job's journal. The
+ * journal is the broker's record of the handler's durable steps, sleeps, waits and calls. A handler
+ * that runs again (a replay) gets their results from there. A "patch" is an entry with the answer
+ * of {@code job.patched}, which guards a change of the code.
+ */
 final class Entries {
   static final String BPMN_ERROR = "BpmnError";
   static final String NON_RETRYABLE = "NonRetryable";
@@ -29,10 +34,13 @@ final class Entries {
   /** The value of the entry of a deprecated patch. A handler need not ask for that entry. */
   static final String DEPRECATED_PATCH = "\"deprecated\"";
 
-  /** The value for a false answer, which is recorded only after an interruption. */
+  /**
+   * The value of a patch that has answered false, which is recorded only after an interrupted
+   * attempt.
+   */
   static final String OLD_WAY = "false";
 
-  /** What identifies an entry. */
+  /** What identifies an entry. The occurrence counts the uses of its kind and name, from 1. */
   record Id(EntryKind kind, String name, int occurrence) {
     static Id of(JournalEntry entry) {
       return new Id(entry.getKind(), entry.getName(), entry.getOccurrence());
@@ -66,7 +74,10 @@ final class Entries {
     return step(isDeprecated ? DEPRECATED_PATCH : "true");
   }
 
-  /** The value of a failed try. With it, other attempts in the code do not change the past. */
+  /**
+   * The value that is stored with a failed try. It says whether a retry follows, so a later change
+   * of the step's attempts does not change a replay.
+   */
   static String retryMark(boolean isRetried) {
     return "{\"retried\":" + isRetried + "}";
   }

@@ -12,7 +12,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The names of entries. A key is part of the name, so brokers and codecs need not know about keys.
+ * Names the entries of a job's journal, the broker's record of the handler's durable steps, sleeps,
+ * waits and calls. An entry is identified by its kind, its name and its occurrence, which counts
+ * the uses of that name from 1. The key of a loop's item is part of the name, as in {@code pay[7]},
+ * so brokers and codecs need not know about keys.
+ *
+ * <p>The SDK adds entries of its own, as for undos (the compensations of steps). An "old journal"
+ * was begun by an earlier SDK release.
  */
 final class EntryNames {
   static final String PATCH = "millrace:patch:";
@@ -24,12 +30,15 @@ final class EntryNames {
   private static final String RERUN = "millrace:rerun";
   private static final int LENGTH_MAX = 256;
 
-  /** No handler counts so far, and the checks of all SDKs skip such entries. */
+  /**
+   * From this occurrence on, an entry is a "note": data of an SDK or a codec. No handler reaches
+   * this number, and every SDK ignores such entries when it checks a replay.
+   */
   private static final int NOTE_OCCURRENCE = 1_000_000;
 
   private EntryNames() {}
 
-  /** Throws for a name or key that cannot be. The key may be null. */
+  /** Joins a name and a key, which may be null. Throws if either is invalid. */
   static String of(String name, String key) {
     if (!isValid(name)) {
       throw new IllegalArgumentException(
@@ -66,7 +75,10 @@ final class EntryNames {
         && StandardCharsets.UTF_8.newEncoder().canEncode(name);
   }
 
-  /** The text of any other object may contain its address, or change with a deployment. */
+  /**
+   * The text of a key, which must be the same in each replay. Other types are refused, since their
+   * text may contain an address, or change with a deployment.
+   */
   static String keyText(Object key) {
     if (key instanceof Enum<?> constant) {
       return constant.name();
@@ -83,7 +95,7 @@ final class EntryNames {
     return key.toString();
   }
 
-  /** The names of messages in the order of all SDKs. */
+  /** Sorts the names of messages by code point, as all SDKs do. */
   static List<String> sorted(List<String> messages) {
     return List.copyOf(messages).stream()
         .distinct()
@@ -91,7 +103,9 @@ final class EntryNames {
         .toList();
   }
 
-  /** A hash stands for a list that is too long. */
+  /**
+   * The name of the entry that waits for these messages. A hash replaces a list that is too long.
+   */
   static String receive(List<String> sorted) {
     var whole = "receive:" + String.join(",", sorted);
     if (whole.length() <= LENGTH_MAX) {
@@ -127,14 +141,17 @@ final class EntryNames {
     return step(suffixed(name, " (undo failed)"), position + 1);
   }
 
-  /** Holds the Java type of a step's result. A name that must be cut keeps a hash of the rest. */
+  /**
+   * The note with the Java type of a step's result. A name that must be cut gets a hash, so that it
+   * stays unique.
+   */
   static Entries.Id typeNote(Entries.Id step) {
     var name = step.name() + " (type)";
     var fitting = isValid(name) ? name : suffixed(name, " (type " + name.hashCode() + ")");
     return step(fitting, NOTE_OCCURRENCE + step.occurrence());
   }
 
-  /** In an old journal, holds the Java class of the failures of this type. */
+  /** In an old journal, the note with the Java class of the failures of this type. */
   static Entries.Id causeNote(String type) {
     return step(suffixed(type, " (class)"), NOTE_OCCURRENCE + 1);
   }

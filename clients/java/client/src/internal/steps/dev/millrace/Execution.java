@@ -16,12 +16,19 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * One call of a handler over the journal of its job: what its branches wait for, and how it ends.
+ * One call of a handler over its job's journal: what its branches wait for, and how it ends. The
+ * journal is the broker's record of the handler's steps, sleeps, waits and calls. A branch is the
+ * handler's thread or an operand of {@code job.all} or {@code job.race}. Only one runs at a time:
+ * it "has the turn".
  *
- * <p>The handler's steps, sleeps, waits and calls arrive here as requests. A request whose entry
- * has settled gets that entry, in the order of the journal, so that each replay goes the same way.
- * The {@link Driver} writes the others to the broker or, if they are steps, lets them run. The
- * rules are in docs/reference/steps.md. Callers hold the lock of the journal.
+ * <p>Those operations arrive here as requests. If a request's entry has "settled" (its result is
+ * known), the branch gets that result, in the order of the journal, so that each replay goes the
+ * same way. The {@link Driver} writes other requests to the broker or, if they are steps, lets them
+ * run.
+ *
+ * <p>An "undo" is the compensation of a step, which runs if the run is cancelled or fails for good.
+ * A "patch" guards a change of the code. The rules are in docs/reference/steps.md. Callers hold the
+ * lock of the journal.
  */
 final class Execution {
   /** Why nothing begins any more. Running steps and writes are still awaited. */
@@ -33,7 +40,10 @@ final class Execution {
     PARKED,
     GIVEN_BACK,
     REFUSED,
-    /** This worker's code or codec does not match the journal, so the run is handed back. */
+    /**
+     * This worker's code or codec does not match the journal, so the run is handed back to the
+     * broker for another worker.
+     */
     UNFIT
   }
 
@@ -46,7 +56,7 @@ final class Execution {
   final Driver driver;
   final UnreadEntries unread = new UnreadEntries();
 
-  /** Null unless the journal has format 0. */
+  /** Null except for an "old journal", which an earlier SDK release has begun under other rules. */
   final OldJournal old;
 
   /** Requests whose entries have not settled. */
@@ -57,15 +67,16 @@ final class Execution {
 
   final Set<Request> running = new LinkedHashSet<>();
 
-  /** Messages that a wait may take which nobody reads. */
+  /** The messages that an abandoned wait, which is still open at the broker, may take. */
   final Set<String> abandoned = new HashSet<>();
 
   /** Null unless the run is over, and the job was delivered only to run its undos. */
   Undoing undoing;
 
   /**
-   * The next step must start in a new execution. The variables are read only when the job is
-   * delivered, but the next try must see its step's checkpoint, and the next step must not.
+   * The next step must start in a new execution. The handler's variables change only when the job
+   * is delivered, but a retry must see its step's checkpoint (saved progress), and the next step
+   * must not.
    */
   boolean needsReplay;
 
@@ -75,6 +86,7 @@ final class Execution {
   /** What the job fails with in place of the outcome of its handler, or null. */
   volatile Exception refusal;
 
+  /** The replay is over: the handler now does what no earlier execution has done. */
   volatile boolean isCaughtUp;
 
   /**
@@ -105,7 +117,7 @@ final class Execution {
     driver = new Driver(this);
   }
 
-  /** Reads the journal, unless that is done. It may ask the stores of a codec. */
+  /** Reads the journal, unless that is done. This may block on the object store of a codec. */
   void open() {
     if (replayed >= 0 || hasEnded) {
       return;
@@ -161,7 +173,10 @@ final class Execution {
         && !journal.session.options.isDry;
   }
 
-  /** Waits for the turn of its entry, and meanwhile runs its step if that is due. */
+  /**
+   * Returns a request's entry once that has settled and is next in order. Meanwhile the calling
+   * thread runs the request's step, if that is due.
+   */
   JournalEntry await(Request request) throws InterruptedException {
     check(request.branch);
     if (old != null) {
@@ -193,7 +208,7 @@ final class Execution {
       } else if (hasEnded || !branch.isLive()) {
         check(branch);
       } else if (end != null || !branches.hasTurn(branch)) {
-        // A stop signals it. Any other interrupt must not let it run out of turn.
+        // A stop signals this condition. An interrupt must not let the branch run without the turn.
         branch.signal.awaitUninterruptibly();
       } else if (undoing != null && undoing.isDue) {
         undoing.run();
@@ -213,7 +228,7 @@ final class Execution {
     }
   }
 
-  /** Whether the worker has ended it, and a later one may go on from the journal. */
+  /** Whether the worker has ended this execution, and a later one may go on from the journal. */
   boolean isPaused() {
     return end != null && end != End.HANDLER && end != End.STOPPED;
   }
@@ -226,7 +241,7 @@ final class Execution {
   void start(Request step) {
     isCaughtUp = true;
     running.add(step);
-    // In an old journal, a checkpoint outlasts its step.
+    // A checkpoint belongs to the step that runs alone, except in an old journal.
     journal.job.loneStep.set(old == null && waiting.size() == 1 ? step : null);
     journal.job.unrecorded.add(step.id);
     step.isDue = true;
@@ -256,7 +271,7 @@ final class Execution {
     }
   }
 
-  /** Runs code without the lock. It can make no operation. */
+  /** Runs the user's code without the lock. Operations inside it are refused. */
   <T> T inStep(Branch branch, Supplier<T> code) {
     branch.isInStep = true;
     journal.lock.unlock();
@@ -282,7 +297,8 @@ final class Execution {
     if (!unread.isEmpty() || undoing != null) {
       return isDeprecated;
     }
-    // After an interruption, a step of the old code may have run without leaving an entry.
+    // After an interruption such as a lost lease, a step of the old code may have run without
+    // leaving an entry, so the run stays with the old code.
     var isOld = journal.isInterrupted && !hasNewResult() && !isDeprecated;
     var entry = isOld ? Entries.step(Entries.OLD_WAY) : Entries.patch(isDeprecated);
     outgoing.entries.add(marker.named(entry.setBeganAfter(given)));
@@ -290,7 +306,10 @@ final class Execution {
     return !isOld;
   }
 
-  /** Drops what losers have not begun, and aborts the steps without an undo that lost a race. */
+  /**
+   * Cleans up after branches that are no longer needed: drops their unsent requests, and aborts the
+   * steps without an undo that have lost a race.
+   */
   void dropLosers() {
     fresh.stream().filter(one -> !one.branch.isLive()).forEach(one -> waiting.remove(one.id));
     fresh.removeIf(one -> !one.branch.isLive());
@@ -352,8 +371,8 @@ final class Execution {
     }
     var isLast = first.getKey() >= replayed - 1;
     if (isLast && journal.session.options.isDry && journal.open.isEmpty() && unread.isEmpty()) {
-      // A replay check stops here: the code behind the last entry may never have run, and may have
-      // effects outside of steps.
+      // A dry replay, which only tests code against a journal, stops here: the code after the last
+      // entry may never have run, and may have effects outside of steps.
       endWith(End.GIVEN_BACK, null);
       return true;
     }
@@ -375,12 +394,17 @@ final class Execution {
     return true;
   }
 
-  /** The handler goes on waiting for a fan-out that the end of the run has stopped. */
+  /**
+   * A {@code callAll} that was cut short by the end of the run has an entry only so that its
+   * finished children can be undone. The handler goes on waiting for it.
+   */
   private boolean isOnlyForUndo(JournalEntry entry) {
     return undoing != null && entry.hasFanOut() && entry.hasFailure();
   }
 
-  /** The first end counts, unless a write fails after that of the handler. */
+  /**
+   * The first end counts, except that a refusal, as of the last write, replaces the handler's own.
+   */
   void endWith(End how, Exception failure) {
     if (end == null || end == End.HANDLER && how == End.REFUSED) {
       end = how;
@@ -397,7 +421,7 @@ final class Execution {
     close();
   }
 
-  /** Unwinds the branches. */
+  /** Ends the execution, and wakes its branches so that they throw and end. */
   void close() {
     if (end == null) {
       endWith(End.GIVEN_BACK, null);

@@ -11,9 +11,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Reads a journal of format 0 for one execution; see "Old journals" in docs/reference/steps.md. In
- * that format names may repeat, each call of a patch has its own entry, a race has none, and the
- * job's next attempt repeats a failed step. Callers hold the lock of the journal.
+ * The rules for continuing an "old journal": one of format 0, which an earlier SDK release has
+ * begun. A journal is the broker's record of a handler's durable steps, sleeps, waits and calls,
+ * from which a replay of the handler gets their results. One instance serves one call of the
+ * handler. Callers hold the lock of the journal.
+ *
+ * <p>In format 0, names may repeat, as in the rounds of a loop. Each call of a patch (a guarded
+ * change of the code) has its own entry, and a race has none. The job's next attempt repeats a
+ * failed step. A recorded failure cannot be deleted, so a mark is added, and the step runs again
+ * under another name, as a "rerun". See "Old journals" in docs/reference/steps.md.
  */
 final class OldJournal {
   static final String CHECKPOINT =
@@ -33,10 +39,10 @@ final class OldJournal {
   /** The failures of steps, by the error that the handler got. */
   private final Map<Throwable, Failure> failures = new IdentityHashMap<>();
 
-  /** Those after which the handler has made no operation. */
+  /** The failures after which the handler has made no further operation. */
   private final List<Failure> latestFailures = new ArrayList<>();
 
-  /** How many of the settled entries lie behind the handler. */
+  /** How many entries the handler has passed. It need not ask for those any more. */
   private int passed;
 
   /** After a patch has answered false, the handler runs code that no new run reaches. */
@@ -49,7 +55,7 @@ final class OldJournal {
     this.unread = unread;
   }
 
-  /** The handler does something that only this format allows. */
+  /** Records a mistake that only this format allows, so that a replay check can warn of it. */
   void tolerate(String label, String problem) {
     if (refusalOfNewRun == null && !hasTakenOldWay) {
       refusalOfNewRun =
@@ -59,7 +65,7 @@ final class OldJournal {
     }
   }
 
-  /** Null if there is none. */
+  /** The first tolerated mistake, or null. */
   JobFailure refusalOfNewRun() {
     return refusalOfNewRun;
   }
@@ -69,14 +75,18 @@ final class OldJournal {
     var entries = journal.entries();
     for (; passed < entries.size() && entries.get(passed).position() <= position; passed++) {
       var entry = entries.get(passed).entry();
-      // A check reports a removed step whose undo a cancellation would need.
+      // A replay check still reports a removed step that has an undo (a compensation), since a
+      // cancellation would need it.
       if (!entry.getHasUndo() || !journal.session.options.isDry) {
         unread.skip(Entries.Id.of(entry));
       }
     }
   }
 
-  /** A loop in another order may lead back to this position. Later entries then lie ahead again. */
+  /**
+   * The handler has gone back to this position, as a loop in another order may. The later entries
+   * become required again.
+   */
   void returnTo(int position) {
     var entries = journal.entries();
     for (; passed > 0 && entries.get(passed - 1).position() > position; passed--) {
@@ -84,7 +94,10 @@ final class OldJournal {
     }
   }
 
-  /** A loop with keys may come in another order, so the entries of other items say nothing. */
+  /**
+   * Whether an entry is a new item of a loop that the journal already has. It may start although
+   * entries of other items are unread, because the loop may visit its items in another order.
+   */
   boolean isFurtherItem(Entries.Id id) {
     var base = EntryNames.baseOf(id.name());
     var item = EntryNames.itemOf(id.name());
@@ -96,14 +109,19 @@ final class OldJournal {
             .anyMatch(known -> base.equals(EntryNames.baseOf(known.name())));
   }
 
-  /** A false answer has no entry. It shows in the entries with which the run went on. */
+  /**
+   * The answer of a patch. False is not recorded: it follows from unread entries that lie ahead,
+   * with which the old code went on.
+   */
   boolean takesPatch(Entries.Id marker) {
     var takes = journal.get(marker) != null || unread.isEmpty() && !hasUnaskedEntryAhead();
     hasTakenOldWay |= !takes;
     return takes;
   }
 
-  /** This includes the markers of deprecated patches, which a handler need not ask for. */
+  /**
+   * Unlike {@code unread}, this also counts deprecated patches, which a handler need not ask for.
+   */
   private boolean hasUnaskedEntryAhead() {
     var entries = journal.entries();
     return entries.subList(passed, entries.size()).stream()
@@ -111,18 +129,19 @@ final class OldJournal {
         .anyMatch(id -> !EntryNames.isOptional(id) && !unread.isAsked(id));
   }
 
-  /** The entry that counts for a try: its own, or the rerun after its last marked failure. */
+  /** The entry that has the result of a try: its own, or that of its latest rerun. */
   Entries.Id latestOf(Entries.Id step) {
     var latest = step;
     while (hasFailed(latest)) {
       var failedAt = positionOf(latest);
       var markAt = positionOf(EntryNames.rerunMark(failedAt));
       var rerun = EntryNames.rerun(step.name(), failedAt);
-      // Steps to undo may lie behind the failure, and a new step would never return.
+      // A run that is being undone starts no rerun. Its replay needs the recorded failure to reach
+      // the steps that followed it.
       if (markAt < 0 || journal.isUndoing && journal.get(rerun) == null) {
         break;
       }
-      // The handler may not need its cleanup this time.
+      // The rerun may succeed, so the entries of the cleanup after the failure become optional.
       journal.entries().stream()
           .filter(settled -> settled.position() >= failedAt && settled.position() < markAt)
           .forEach(settled -> unread.take(Entries.Id.of(settled.entry())));
@@ -140,7 +159,10 @@ final class OldJournal {
     }
   }
 
-  /** An operation that had ended before a failure is no reaction to it. */
+  /**
+   * The handler makes an operation, and so has gone on after its latest failures, unless the
+   * operation's entry precedes them.
+   */
   void noteOperation(Entries.Id id) {
     var position = positionOf(id);
     latestFailures.removeIf(failure -> position < 0 || position > failure.position());
@@ -169,7 +191,7 @@ final class OldJournal {
     if (failure == null || !failure.isOnlyTry()) {
       return null;
     }
-    // The cleanup may have taken earlier steps back, so a person decides, and nothing is undone.
+    // The cleanup may have reverted earlier steps, so an incident lets a person decide.
     return JobFailure.stopped(
         "the step '%s' failed: %s. Another step has followed the failure, so only a manual retry runs it again"
             .formatted(thrown.getStep(), thrown.getMessage()));
@@ -189,7 +211,10 @@ final class OldJournal {
     return hasAttemptsLeft && (journal.get(next) == null || followsPause(next, pause));
   }
 
-  /** Whether the entry that a new round would get is a further try of the round before. */
+  /**
+   * Whether a new round of a loop would get the entry of a retry of the round before. Rounds and
+   * tries share one counter, so that happens if the step's attempts were lowered.
+   */
   boolean isUnmarkedTry(Entries.Id step, Entries.Id pause) {
     var before = journal.get(step.plus(-1));
     return before != null && isUnmarkedFailure(before.entry()) && followsPause(step, pause);
@@ -208,8 +233,9 @@ final class OldJournal {
   }
 
   /**
-   * If the handler has read the cause of a failure, a note names its class, so that {@code
-   * instanceof} decides as it did at first. Null without a note, or if the class is gone.
+   * Rebuilds the cause of a failure, so that {@code instanceof} decides as it did at first. Earlier
+   * releases recorded its class in an extra entry (a note) if the handler read the cause. Null
+   * without a note, or if the class is gone.
    */
   Exception causeOf(EntryFailure failure) {
     var name = journal.note(EntryNames.causeNote(failure.getType()));
@@ -242,7 +268,7 @@ final class OldJournal {
     return settled != null && settled.entry().hasFailure();
   }
 
-  /** -1 unless it has settled. */
+  /** The position of an entry in the journal, or -1 if it has no result yet. */
   private int positionOf(Entries.Id id) {
     var settled = journal.get(id);
     return settled == null ? -1 : settled.position();

@@ -12,15 +12,18 @@ import java.util.concurrent.Callable;
 import org.slf4j.MDC;
 
 /**
- * One call of {@link Job#all} or {@link Job#race}.
+ * One call of {@link Job#all} or {@link Job#race}, which runs each operand in a thread of its own
+ * (a branch). The broker records their durable operations as entries of the job's journal. The
+ * branches take turns, and get their results in the journal's order, so a race has the same winner
+ * in each replay of the handler.
  *
  * @param <T> the type of their results
  */
 final class Operands<T> {
-  /** A label is part of the name of an entry. */
+  /** Longest label of an operand. It becomes part of an entry's name, whose length is limited. */
   private static final int LABEL_LENGTH_MAX = 200;
 
-  /** As many as the broker takes. */
+  /** The deepest nesting of races that the broker accepts. */
   private static final int RACE_DEPTH_MAX = 16;
 
   private final Execution execution;
@@ -28,7 +31,7 @@ final class Operands<T> {
   private final Branch parent;
   private final List<Callable<? extends T>> codes;
 
-  /** Its name in the journal; null for {@code all}. */
+  /** The name of the race in the journal; null for {@code all}. */
   private final String race;
 
   private final int beganAfter;
@@ -49,7 +52,7 @@ final class Operands<T> {
     results = new ArrayList<>(Collections.nCopies(missing, null));
   }
 
-  /** Throws for a race that cannot be. */
+  /** Throws for an invalid race. */
   Operands<T> checked() {
     if (race == null) {
       return this;
@@ -94,7 +97,7 @@ final class Operands<T> {
     return results;
   }
 
-  /** An old journal knows no races: the order of its entries alone decides them. */
+  /** Journals of earlier SDK releases do not record races. The order of their entries decides. */
   private boolean isRecorded() {
     return !journal.isOld;
   }
@@ -139,7 +142,7 @@ final class Operands<T> {
   private void end(Branch branch, int index, T result, Throwable failure)
       throws InterruptedException {
     var isDecided = branch.form == Branch.Form.SINGLE && branch.hasOperation;
-    // Any other error may be gone in the next attempt, so it must not decide the race for good.
+    // Only these errors decide a race. Any other may not recur in the next attempt.
     var mayWin = failure == null || failure instanceof StepFailed || failure instanceof BpmnError;
     var wins = race != null && (isDecided || mayWin);
     if (wins && !isDecided && isRecorded()) {
@@ -163,7 +166,7 @@ final class Operands<T> {
     var id = new Entries.Id(EntryKind.ENTRY_KIND_STEP, race + "[" + labelOf(index) + "]", 1);
     var step = StepEntry.newBuilder();
     if (failure != null) {
-      // The variables of a BPMN error are in the entry that it has come from.
+      // A BPMN error's variables are left out. The entry of the step that threw it has them.
       var bare = failure instanceof BpmnError error ? new BpmnError(error.getCode()) : failure;
       step.setFailure(Entries.failure(journal.json, bare, true).getFailure());
     }

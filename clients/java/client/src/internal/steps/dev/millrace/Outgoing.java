@@ -8,7 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** What an execution has yet to write, and its writes. Callers hold the lock of the journal. */
+/**
+ * Collects and sends what one call of a handler has to write to its job's journal, the broker's
+ * record of its durable steps, sleeps, waits and calls. Besides entries, a write has marks, which
+ * say that a step has started or failed. The answer brings the entries that have "settled" (got
+ * their result). Callers hold the lock of the journal.
+ */
 final class Outgoing {
   private static final long POLL_MIN_MS = 10;
   private static final long POLL_MAX_MS = 1_000;
@@ -16,13 +21,16 @@ final class Outgoing {
   final List<NewEntry> entries = new ArrayList<>();
   final StepMarks.Builder marks = StepMarks.newBuilder();
 
-  /** A step may cause the message of a wait, or depend on a patch, so it starts after the write. */
+  /**
+   * New steps must wait for the next write: a step may cause the message of an unsent wait, or
+   * depend on an unsent answer of {@code job.patched}.
+   */
   boolean holdsSteps;
 
   /** When the worker next polls for settled entries, by {@link System#nanoTime}. */
   long pollAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(POLL_MAX_MS);
 
-  /** The handler has lent its slot while it waited in memory, and has got none back. */
+  /** The handler lent its concurrency slot to other jobs while it waited, and has got none back. */
   boolean lacksSlot;
 
   private final Journal journal;
@@ -42,7 +50,8 @@ final class Outgoing {
   }
 
   /**
-   * Sends all with this request, and takes in the answer. Returns null if the job is lost.
+   * Sends all pending entries and marks with this request, and takes in the answer. Returns null if
+   * the job is lost.
    *
    * @throws JobFailure if the broker refuses it
    */

@@ -4,18 +4,22 @@ import dev.millrace.contract.v1.NewEntry;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** An entry that a branch of the handler waits for. The lock of the journal guards it. */
+/**
+ * A durable step, sleep, wait or call whose result a branch (a thread of the handler) waits for.
+ * The result comes as an entry of the job's journal, the broker's record of these operations. The
+ * lock of the journal guards this object.
+ */
 final class Request {
   final Branch branch;
   final Entries.Id id;
 
-  /** How many settled entries the handler had been given when it made the operation. */
+  /** How far into the journal's results the handler had got when it made the operation. */
   final int beganAfter;
 
-  /** Its entry ends an operand of a race, unless that is a try which another follows. */
+  /** Its entry decides a {@code job.race}, unless it is a failed try that will be retried. */
   boolean decides;
 
-  /** What is sent for anything but a step of the handler. */
+  /** The entry to send, in one or more parts. Empty for a step, whose code must run first. */
   List<NewEntry.Builder> parts = List.of();
 
   /** The messages that it can take. */
@@ -26,7 +30,7 @@ final class Request {
 
   boolean hasUndo;
 
-  /** Its branch is to run the code. */
+  /** The step may start, so the thread of its branch is to run the code now. */
   boolean isDue;
 
   /** The result of the code is not wanted any more. */

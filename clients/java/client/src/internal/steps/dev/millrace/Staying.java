@@ -1,12 +1,15 @@
 package dev.millrace;
 
 /**
- * Keeps a waiting handler in memory for a moment before its job is parked, which can save a replay.
- * The broker holds the parking write for so long, and other jobs can use the handler's slot. It is
- * called without the lock of the journal.
+ * Lets a waiting handler "stay" in memory for a moment before its job is parked.
+ *
+ * <p>Parking ends the lease during a durable sleep, wait or call, and the handler must later be
+ * replayed from its journal, the broker's record of its steps. A stay can save that replay. The
+ * broker delays its answer to the parking request, and meanwhile other jobs can use the handler's
+ * concurrency slot. This is called without the lock of the journal.
  */
 final class Staying {
-  /** Staying may use up one in so many parts of the task's timeout and lifetime. */
+  /** A handler may stay only within the first 1/PARTS of the task's timeout and lifetime. */
   static final int PARTS = 10;
 
   private static final long STAY_MS = 2_000;

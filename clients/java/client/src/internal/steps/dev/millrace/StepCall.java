@@ -3,10 +3,11 @@ package dev.millrace;
 import java.lang.reflect.Type;
 
 /**
- * What a handler has passed to a step.
+ * The arguments of one call of {@code job.step}, a durable step whose result is recorded.
  *
- * @param key null for none, as is {@code undo}
- * @param discardsFuture whether its code or undo ends with a future that nobody gets
+ * @param key names the item of a loop; null for none
+ * @param discardsFuture whether its code or its undo (the compensation, which may be null) ends
+ *     with a future that nobody waits for
  * @param <T> the type of its result
  */
 record StepCall<T>(

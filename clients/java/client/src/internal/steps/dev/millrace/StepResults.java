@@ -10,11 +10,14 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Writes the result of a step, and sees to it that the handler gets back what the code has
- * returned.
+ * Serializes the result of a durable step for the job's journal, the broker's record of its steps.
+ * The handler always gets the result back from that JSON, so this checks that it reads back equal.
+ * If the declared type is not enough for that, the exact class is recorded too.
  */
 final class StepResults {
-  /** What Jackson may read as another class, as an item or key of a raw collection. */
+  /**
+   * The numbers that Jackson may read back as another class, as items or keys of a raw collection.
+   */
   private static final List<Class<?>> NUMBERS =
       List.of(
           Long.class,
@@ -87,7 +90,10 @@ final class StepResults {
         .orElse(null);
   }
 
-  /** A journal can name only a number, or a subclass of a declared class of the application. */
+  /**
+   * Applies a recorded class to the declared type. The journal must not pick arbitrary classes, so
+   * it may name only a number, or a subclass of a declared class of the application.
+   */
   private static Type narrowed(Type type, String exact) {
     if (exact == null || !(type instanceof Class<?> declared)) {
       return type;

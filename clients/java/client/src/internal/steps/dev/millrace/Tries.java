@@ -13,7 +13,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 
 /**
- * Runs the code of one step, without the lock of the journal.
+ * Runs the tries of one durable step, and its undo (compensation). Each try yields an entry for the
+ * job's journal, the broker's record from which a replay of the handler gets that outcome again. It
+ * is called without the lock of the journal.
  *
  * @param <T> the type of its result
  */
@@ -48,7 +50,10 @@ final class Tries<T> {
     return call.options().hasOwnTries || journal.isOld ? call.options().tries : ofJob;
   }
 
-  /** A step that has the attempts of its job also has its backoff, unless it names one. */
+  /**
+   * The pause before a retry. A step that inherits its job's attempts also inherits its backoff,
+   * unless it sets one.
+   */
   Duration pauseAfter(int failures) {
     var options = call.options();
     if (options.hasOwnTries || options.hasOwnBackoff) {
@@ -141,7 +146,7 @@ final class Tries<T> {
         : journal.session.handlerThreads.callWithin(timeout, code, () -> new TimeoutError(timeout));
   }
 
-  /** Its name is the type of the failure in all SDKs. */
+  /** The class's name is recorded as the type of the failure, which is the same in all SDKs. */
   private static final class TimeoutError extends TimeoutException {
     private static final long serialVersionUID = 1;
 

@@ -12,9 +12,10 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
- * Runs the undos of a run that was cancelled or has failed for good. The journal says which steps
- * and calls have an undo, but not its code, so the handler is first replayed until it has passed
- * each of them again. Callers hold the lock of the journal.
+ * Runs the undos (saga compensations) of a run that was cancelled or has failed for good. The job's
+ * journal, the broker's record of its steps and calls, says which of them have an undo, but cannot
+ * hold the code. So the handler is first replayed with the recorded results, until it has supplied
+ * each undo again. Callers hold the lock of the journal.
  */
 final class Undoing {
   /** How many of the remaining undos the message of a failed one names. */
@@ -28,7 +29,7 @@ final class Undoing {
    */
   private record Undo(String name, Entries.Id success, JournalEntry done, Tries<?> tries) {}
 
-  /** The handler has got all that it can, and its thread is to run the undos. */
+  /** The replay is over and has supplied every undo, so the handler's thread is to run them now. */
   boolean isDue;
 
   private final Execution execution;
@@ -56,7 +57,10 @@ final class Undoing {
     return EntryNames.undo(settled.entry().getName(), settled.position());
   }
 
-  /** An undo is noted when its entry is asked for, since the loser of a race never gets that. */
+  /**
+   * Collects an undo. This happens when the handler asks for the entry, not when it gets the
+   * result, because the loser of a race never gets one.
+   */
   void note(Entries.Id id, IntFunction<Tries<?>> undos) {
     supplied.put(id, undos);
   }
@@ -72,7 +76,7 @@ final class Undoing {
     return missing().isEmpty();
   }
 
-  /** For a handler that gets no further before it is ready. */
+  /** The failure for a handler whose replay gets stuck before it has supplied every undo. */
   JobFailure refusal() {
     var first = missing().getFirst();
     return JobFailure.refused(
@@ -85,7 +89,7 @@ final class Undoing {
             + " or cancel it again to end it without undo");
   }
 
-  /** Ends the execution. */
+  /** Runs the undos, the last first, and then ends this call of the handler. */
   void run() throws InterruptedException {
     execution.isCaughtUp = true;
     try {
@@ -138,7 +142,10 @@ final class Undoing {
     }
   }
 
-  /** The journal counts the tries of a step with its own attempts. Any other uses the job's. */
+  /**
+   * If the step has its own attempts, its undo gets as many tries, which are counted in the
+   * journal. Any other failed undo uses an attempt of the job.
+   */
   private void afterFailure(String name, StepOptions options, Throwable thrown)
       throws InterruptedException {
     var count = journal.retriesAtEnd() + 1;

@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The entries of a journal that the replayed handler has not asked for yet. While there is one,
- * nothing new may start, because the code may differ from that which wrote the journal.
+ * Tracks the journal entries that a replayed handler has not asked for yet. The journal is the
+ * broker's record of the handler's earlier steps, sleeps, waits and calls. While an entry is
+ * unread, nothing new may start, because the code may differ from the code that wrote the journal.
  */
 final class UnreadEntries {
   private final Set<Entries.Id> unread = new LinkedHashSet<>();
@@ -48,7 +49,7 @@ final class UnreadEntries {
     return asked.contains(id);
   }
 
-  /** The handler asks for an entry, or need not. Returns whether that was unread. */
+  /** Marks an entry as read for good. Returns whether it was unread until now. */
   boolean take(Entries.Id id) {
     asked.add(id);
     return unread.remove(id);
