@@ -114,7 +114,7 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     expect([...retries, failAt('ship', step('charge')), run.attempt().retries]).toEqual([5, 4, 3, 2, 4]);
   });
 
-  test('gets an incident after its other undos if the outcome of a step is lost', () => {
+  test('gets an incident after its other undos if the outcome of a step is lost, which only a cancellation ends', () => {
     const run = new RunEngines(mode);
     const job = run.attempt();
     run.write(job, [UNDO], { startedSteps: named('book') });
@@ -123,6 +123,10 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     run.move();
     run.toRun('CANCEL');
     expect(run.write(run.attempt(), [step('book (undo)'), UNDONE])).toEqual(['parked']);
+    run.move();
+    expect(run.view()).toMatchObject({ state: 'FAILED', error: expect.stringContaining("lost for 'hold'.") });
+    run.toRun('RETRY');
+    expect(run.write(run.attempt(), [UNDONE])).toEqual(['parked']);
     run.move();
     expect(run.view()).toMatchObject({ state: 'FAILED', error: expect.stringContaining("lost for 'hold'.") });
     run.toRun('CANCEL');

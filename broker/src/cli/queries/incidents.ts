@@ -1,6 +1,7 @@
 /** `millrace incidents`: groups the open incidents by element and message. */
 
 import type { Client, Statistics } from '@millrace/client';
+import { saysLostOutcome } from '../../core/protocol/legacy-texts.ts';
 import { ERROR_TYPES } from '../../core/protocol/values/incident.ts';
 import { acrossVersions, messageOf } from '../../summaries/error-groups.ts';
 import { wholeNumber } from '../arguments.ts';
@@ -112,7 +113,11 @@ async function printIncidents({ client, options, json }: CommandCall): Promise<b
     messageOf(group),
   ]);
   printTable(['COUNT', 'SINCE', 'AT', 'NOW', 'ERROR'], rows, { right: ['COUNT'], isCompact: true });
-  print(`Next: millrace retry ${await optionsFor(client, first)} --first 10`);
+  const selection = await optionsFor(client, first);
+  if (saysLostOutcome(first.errorMessage)) {
+    print('A retry does not settle a lost outcome. For each of these runs, reverse the step by hand and then cancel the run.');
+    print(`Next: millrace instances ${selection}`);
+  } else print(`Next: millrace retry ${selection} --first 10`);
   return true;
 }
 

@@ -2,7 +2,7 @@
 
 import type { Client, ElementInstance, Incident, JobFailures, JobState, ProcessInstance, Variable } from '@millrace/client';
 import { clusterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.ts';
-import { saysLostLease } from '../../core/protocol/legacy-texts.ts';
+import { saysLostLease, saysLostOutcome } from '../../core/protocol/legacy-texts.ts';
 import { type EnvelopeSummary, withEnvelopeLabels } from '../../summaries/envelopes.ts';
 import { keyOf } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
@@ -119,9 +119,11 @@ async function explain(
   }
   const failed = failures.find(({ jobKey }) => jobKey === incident.jobKey)?.failureCount ?? 0;
   const tries = failed === 0 ? '' : `failed ${count(failed, 'time')} and `;
-  const isExhausted = incident.errorType.endsWith('NO_RETRIES') && !saysLostLease(incident.errorMessage);
+  const isOutcomeLost = saysLostOutcome(incident.errorMessage);
+  const isExhausted = incident.errorType.endsWith('NO_RETRIES') && !saysLostLease(incident.errorMessage) && !isOutcomeLost;
   const reason = isExhausted ? ` The job ${tries}has no retries left.` : '';
   const lines = [`Stopped ${place}.${reason}`, ...`Last error: ${incident.errorMessage}`.trimEnd().split(/\r?\n/).map(indentedAfterFirst)];
+  if (isOutcomeLost) return [...lines, `When that is settled: millrace cancel ${instance.processInstanceKey}`];
   const counts = await ownItems(client.statistics('elements', { processDefinitionKey: instance.processDefinitionKey }));
   const last = counts.find(({ elementId }) => elementId === element.elementId)?.lastCompletionTime ?? null;
   const works =

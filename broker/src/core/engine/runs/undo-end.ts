@@ -2,11 +2,11 @@
  * The second half of an undo, in which a worker compensates the durable steps of a failed or canceled run (an enqueued job): offers the job
  * to a worker, and ends the run when the steps are undone. `undo.ts` begins the undo.
  */
+import { LOST_OUTCOME } from '../../protocol/legacy-texts.ts';
 import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
 import { announceJob, NO_RETRIES } from '../jobs/jobs.ts';
 import { tokenAfterAttempt } from '../jobs/lease-tokens.ts';
 import { settleCall } from '../journal/calls.ts';
-import { dropMarks } from '../journal/marks.ts';
 import { contextOf, failure } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';
 import type { Entry } from '../state/journals.ts';
@@ -23,7 +23,10 @@ export function offerUndo(p: Processing, jobKey: number): void {
   else announceJob(p, value);
 }
 
-/** Call it when all recorded steps are undone. Ends the run, or raises an incident if a step has started without a recorded outcome. */
+/**
+ * Call it when all recorded steps are undone. Ends the run, or raises an incident if a step has started without a recorded outcome. The
+ * marks of such steps stay, so that a retry leads to the same incident and only a cancellation ends the run.
+ */
 export function finishUndo(p: Processing, jobKey: number): void {
   const lost = p.state.journals.of(jobKey).marks('STARTED');
   const { value: job } = p.state.jobs.known(jobKey);
@@ -31,9 +34,9 @@ export function finishUndo(p: Processing, jobKey: number): void {
   if (context === undefined) return endUndoneRun(p, jobKey);
   const names = lost.slice(0, LOST_NAMES_MAX).map(([, { name }]) => `'${name}'`);
   const errorMessage =
-    `Expected the outcome of each step with an undo, but it was lost for ${names.join(', ')}${lost.length > names.length ? ' and more' : ''}. ` +
-    'The other steps are undone. Check whether it has had an effect, take that back by hand, and then cancel the run to end it.';
-  dropMarks(p, jobKey, 'STARTED');
+    `${LOST_OUTCOME} for ${names.join(', ')}${lost.length > names.length ? ' and more' : ''}. ` +
+    'The other steps are undone. Check whether it has had an effect, take that back by hand, and then cancel the run to end it. ' +
+    'A retry only raises this incident again.';
   p.emit('JOB', 'FAILED', jobKey, {
     ...job,
     retries: 0,
