@@ -51,6 +51,8 @@ export type Effect =
   | { readonly kind: 'failedRunsPileUp'; readonly bytes: number; readonly bytesMax: number }
   /** A run has ended with messages in its mailbox. */
   | { readonly kind: 'messagesUnread'; readonly processInstanceKey: number; readonly count: number }
+  /** A schedule has left out overdue times of this period, both ends included. */
+  | { readonly kind: 'timesMissed'; readonly scheduleId: string; readonly tenantId: string; readonly fromMs: number; readonly toMs: number }
   /** A job was canceled while this worker had it. */
   | {
       readonly kind: 'jobCanceled';

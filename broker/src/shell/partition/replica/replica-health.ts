@@ -157,6 +157,14 @@ export class ReplicaHealth {
     );
   }
 
+  timesMissed(schedule: string, tenantId: string, fromMs: number, toMs: number): void {
+    const [from, to] = [fromMs, toMs].map((timeMs) => new Date(timeMs).toISOString());
+    this.#options.log.warn(
+      { ...this.#facts, schedule, tenantId, from, to },
+      "a schedule has left out overdue times of this period: 'millrace schedule backfill' starts them",
+    );
+  }
+
   #health(failure: string | undefined): Pick<PartitionStatus, 'health' | 'reason'> {
     if (failure !== undefined) return { health: 'dead', reason: failure };
     // A store that waits for space is a part of the full disk, which must not cut off the workers.

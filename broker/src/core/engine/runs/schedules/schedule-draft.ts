@@ -23,12 +23,12 @@ export const WAITING_MAX = 1_000;
 export const QUEUED_MAX = 100;
 /** Most missed times that `missed: ALL` starts. */
 export const CAUGHT_UP_MAX = 100;
-/** A time that has been due for longer is missed. Milliseconds. */
+/** A time that has been due for longer is missed, and the delay counts as an outage. Milliseconds. */
 const LATE_MS = 60_000;
 /** How long missed times wait for a copy of the schedule to arrive from another cluster, which may have started them. Milliseconds. */
 const COPY_WAIT_MS = 30_000;
 const STARTS_PER_STEP_MAX = 10;
-/** Of the times that passed in the period which a restore has lost, at most so many are counted as skipped. */
+/** Of the times that an outage or a restore leaves out, at most so many are counted as skipped. */
 const COUNTED_MAX = 100;
 /** Longest error of a run, in UTF-16 units. */
 export const ERROR_LENGTH_MAX = 500;
@@ -102,8 +102,10 @@ export class ScheduleDraft {
     this.noteIncidents();
     if (areSchedulesHeld(this.#p)) return;
     progress.isPostponed = false;
-    if (!progress.isPaused) this.#passTimes(wasPaused);
+    const leftOut = progress.isPaused ? 0 : this.#passTimes(wasPaused);
     this.startWaiting();
+    // Added last, because a start resets the count.
+    progress.skipped += leftOut;
   }
 
   /** Treats a time that has passed, and that only its jitter still delays, as due now. Must follow {@link advance}. */
@@ -296,23 +298,34 @@ export class ScheduleDraft {
     );
   }
 
-  #passTimes(wasPaused: boolean): void {
-    const { progress } = this;
+  /**
+   * Offers the times that are due, and returns how many it has left out. `missed` decides only after an outage; after a shorter delay all
+   * are offered, except that REPLACE would cancel all but the latest at once.
+   */
+  #passTimes(wasPaused: boolean): number {
     const { nowMs } = this.#p;
-    const { missed } = this.value.settings;
-    if (progress.nextMs < 0 || this.#withJitter(progress.nextMs) > nowMs) return;
+    const { missed, overlap } = this.value.settings;
+    const firstMs = this.progress.nextMs;
+    if (firstMs < 0 || this.#withJitter(firstMs) > nowMs) return 0;
+    const isMissed = (timeMs: number): boolean => wasPaused || nowMs - this.#withJitter(timeMs) > LATE_MS;
+    const keptMax = missed === 'ALL' || (!isMissed(firstMs) && overlap !== 'REPLACE') ? CAUGHT_UP_MAX : 1;
     // One more than needed, because jitter may still delay the last one.
-    const passed = lastTimes(this.next, progress.nextMs, nowMs, (missed === 'ALL' ? CAUGHT_UP_MAX : 1) + 1);
-    const due = passed.filter((timeMs) => this.#withJitter(timeMs) <= nowMs).slice(-CAUGHT_UP_MAX);
+    const passed = lastTimes(this.next, firstMs, nowMs, keptMax + 1);
+    const due = passed.filter((timeMs) => this.#withJitter(timeMs) <= nowMs).slice(-keptMax);
     const latest = due.at(-1);
     this.continueAfter(latest ?? (passed[0] ?? nowMs + 1) - 1);
-    if (latest === undefined) return;
-    const isMissed = wasPaused || nowMs - this.#withJitter(latest) > LATE_MS;
-    if (missed === 'ALL' && (isMissed || due.length > 1)) {
-      const added = due.filter((timeMs) => !this.has(timeMs));
-      progress.skipped += added.splice(Math.max(0, WAITING_MAX - progress.waiting.length)).length;
+    if (latest === undefined) return 0;
+    const kept = missed === 'SKIP' && isMissed(latest) ? [] : due;
+    const leftOut = firstTimes(this.next, firstMs, (kept[0] ?? latest + 1) - 1, COUNTED_MAX).filter((timeMs) => !this.has(timeMs));
+    const isBacklog = missed === 'ALL' ? isMissed(latest) || kept.length > 1 : kept.length > 1 && (!this.isBusy || overlap === 'ALLOW');
+    const added = kept.filter((timeMs) => !this.has(timeMs));
+    if (isBacklog) {
+      this.progress.skipped += added.splice(Math.max(0, WAITING_MAX - this.progress.waiting.length)).length;
       this.addBacklog(added);
-    } else if (!(isMissed && missed === 'SKIP') && !this.has(latest) && !this.#offerTime(latest)) progress.skipped++;
+    } else for (const timeMs of added) if (!this.#offerTime(timeMs)) this.progress.skipped++;
+    const [{ scheduleId, tenantId }, [fromMs]] = [this.value, leftOut];
+    if (fromMs !== undefined) this.#p.effects.push({ kind: 'timesMissed', scheduleId, tenantId, fromMs, toMs: latest });
+    return leftOut.length;
   }
 
   #start(timeMs: number): void {

@@ -94,6 +94,45 @@ test('a time that is a little late is not missed', () => {
   expect(fleet.started()).toEqual([1]);
 });
 
+const startedSeconds = (): number[] => fleet.started().map((minutes) => Math.round(minutes * 60));
+
+test.each([
+  ['AUTO', 'ONCE'],
+  ['SKIP', 'SKIP'],
+  ['QUEUE', 'ONCE'],
+  ['ALLOW', 'SKIP'],
+] as const)('with overlap %s and missed %s, all times start after a delay of less than a minute', (overlap, missed) => {
+  fleet.set({ everyMs: 10_000, overlap, missed });
+  fleet.jumpTo(0.75);
+  for (let run = 0; run < 4; run++) fleet.finish();
+  expect([startedSeconds(), fleet.view()]).toMatchObject([[10, 20, 30, 40], { skipped: 0, waiting: 0 }]);
+  fleet.jumpTo(0.9);
+  expect(startedSeconds()).toEqual([10, 20, 30, 40, 50]);
+});
+
+test.each([
+  ['SKIP', [10], { skipped: 3, waiting: 0 }],
+  ['QUEUE', [10], { skipped: 0, waiting: 3 }],
+  ['ALLOW', [10, 20, 30, 40], { skipped: 0, waiting: 0 }],
+] as const)('overlap %s decides about each time of a short delay during a run', (overlap, started, view) => {
+  fleet.set({ everyMs: 10_000, overlap });
+  fleet.jumpTo(0.25);
+  fleet.jumpTo(0.75);
+  expect([startedSeconds(), fleet.view()]).toMatchObject([started, view]);
+});
+
+test.each([
+  [{ missed: 'ONCE' }, 300, [240], 1],
+  [{ missed: 'ONCE' }, 500, [480], 3],
+  [{ missed: 'SKIP' }, 500, [480], 3],
+  [{ missed: 'SKIP' }, 560, [], 4],
+  [{ overlap: 'REPLACE', everyMs: 10_000 }, 45, [40], 3],
+] as const)('with %j, the times that a delay until second %i leaves out are counted', (settings, second, started, skipped) => {
+  fleet.set({ everyMs: 2 * MINUTE_MS, ...settings });
+  fleet.jumpTo(second / 60);
+  expect([startedSeconds(), fleet.view().skipped]).toEqual([started, skipped]);
+});
+
 test('a queue has a limit, and a pause drops it', () => {
   fleet.set({ overlap: 'QUEUE' });
   fleet.runTo(QUEUED_MAX + 3);

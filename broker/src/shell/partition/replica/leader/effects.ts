@@ -34,6 +34,7 @@ export class Effects {
     else if (effect.kind === 'noFittingWorker') this.#options.noFittingWorker?.(effect.type, effect.tenantId);
     else if (effect.kind === 'failedRunsPileUp') this.#health.failedRunsPileUp(effect.bytes, effect.bytesMax);
     else if (effect.kind === 'messagesUnread') this.#health.messagesUnread(effect.processInstanceKey, effect.count);
+    else if (effect.kind === 'timesMissed') this.#health.timesMissed(effect.scheduleId, effect.tenantId, effect.fromMs, effect.toMs);
     else if (effect.kind === 'resumed') this.#dispatch.resume();
     else if (effect.kind === 'send') this.#send(effect);
     else if (effect.kind === 'partitionsChanged') this.#options.partitionsChanged?.();
