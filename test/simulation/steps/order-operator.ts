@@ -167,7 +167,7 @@ export class OrderOperator {
       return this.#desk.fail('a step must be taken back by hand, but no step has failed and nobody has canceled');
     for (const name of names) this.ledger.inDoubt.add(name);
     this.#desk.mark('lost outcomes');
-    this.#call(0, (client) => this.#retryRun(client, run.key));
+    this.#call(0, (client) => this.#cancelRun(client, run.key));
   }
 
   /** The outage and the bad release are over, so one retry must do, unless the handler has acted on a failure. */

@@ -91,7 +91,7 @@
   next: ended
   answers: { 'pay:1': [hold] }
   plan: [{ step: hold, undo: true }, { step: pay, undo: true }]
-  events: [await: pay:1, cancel, kill, expect: { state: incident, error: pay, effects: 'hold:1, pay:1, hold:1:undo' }, retry]
+  events: [await: pay:1, cancel, kill, expect: { state: incident, error: pay, effects: 'hold:1, pay:1, hold:1:undo' }, retry, expect: { state: incident, error: pay }, cancel]
   expect: { state: canceled, effects: 'hold:1, pay:1, hold:1:undo' }
 
 - case: a failed undo names those that a second cancellation would skip
