@@ -72,7 +72,7 @@ type Schedule struct {
 	LastRun *ScheduleRun
 	// Waiting counts the times that wait for the end of a run.
 	Waiting int
-	// Skipped counts the times that Overlap has skipped since the last run began.
+	// Skipped counts the times that were skipped or missed since the last run began.
 	Skipped int
 }
 

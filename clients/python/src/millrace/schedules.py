@@ -73,7 +73,7 @@ class Schedule:
     waiting: int
     """Times that wait for the end of a run."""
     skipped: int
-    """Times that `overlap` has skipped since the last run began."""
+    """Times that were skipped or missed since the last run began."""
     changed: bool
     """Whether the call that has returned it has changed it."""
 

@@ -157,7 +157,7 @@ pub struct Schedule {
     pub last_run: Option<ScheduleRun>,
     /// How many occurrences wait for the end of a run.
     pub waiting: i32,
-    /// How many occurrences `overlap` has skipped since the last run began.
+    /// How many occurrences were skipped or missed since the last run began.
     pub skipped: i32,
 }
 

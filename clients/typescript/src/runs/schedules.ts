@@ -89,7 +89,7 @@ export interface Schedule extends ScheduleSettings {
     | undefined;
   /** Occurrences that are queued until a run ends. */
   readonly waiting: number;
-  /** Occurrences that `overlap` has skipped since the last run began. */
+  /** Occurrences that were skipped or missed since the last run began. */
   readonly skipped: number;
 }
 
