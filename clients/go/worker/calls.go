@@ -106,7 +106,7 @@ func callEntry[Out any](ctx context.Context, name string, input any, entry *mill
 
 // Enqueue starts a job that outlives its caller, and returns the key of its run. It is a [Step] around [millrace.Client.Enqueue],
 // by default in the tenant of the caller. A request without an ID gets one that is made of the step's, so a repeat within 24 hours
-// starts no second run. One with a Sequence can have no id, and so starts at least once.
+// starts no second run. One with a Sequence gets none, so give it an ID of your own if a repeat must not start a second run.
 func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) (key int64, err error) {
 	r, err := runOf(ctx)
 	if err != nil {

@@ -114,7 +114,7 @@ class NewJob(JobOptions):
     at: datetime | None = field(default=None, kw_only=True)
     """When workers get the job. It needs a time zone. With `delay`, the later time counts."""
     tags: Sequence[str] = field(default=(), kw_only=True)
-    """Up to 10, for the filters of `Client.runs`: a letter, then letters, digits and `_-:.`."""
+    """Up to 10, for the filters of `Client.runs`: 1 to 100 characters, no control characters."""
     sequence: str | None = field(default=None, kw_only=True)
     """Runs with one value, of any job type, run one at a time and in order."""
     request_id: str | None = field(default=None, kw_only=True)

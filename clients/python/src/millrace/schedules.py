@@ -288,7 +288,7 @@ def _schedule_of(
         time_zone=given.time_zone or None,
         every=given.every or None,
         variables=given.variables if has_variables else None,
-        overlap=cast("Overlap", "skip" if given.overlap == "unspecified" else given.overlap),
+        overlap=cast("Overlap", "auto" if given.overlap == "unspecified" else given.overlap),
         missed=cast("Missed", "once" if given.missed == "unspecified" else given.missed),
         jitter=given.jitter,
         attempts=options.attempts or 0 if options else None,

@@ -9,7 +9,7 @@
 
 import { messageDataIn, messageNameIn, messageValue, publishedName } from '../../protocol/entry-values.ts';
 import { NO_KEY } from '../../protocol/key.ts';
-import { LOST, RETRIED } from '../../protocol/values/journal.ts';
+import { LOST, NOTE_OCCURRENCE_MIN, RETRIED } from '../../protocol/values/journal.ts';
 import { EARLY_LEVEL } from '../../protocol/values/message.ts';
 import { runView, UNREAD_LEVEL } from '../../protocol/values/run.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -19,8 +19,6 @@ import { settleEntry } from './journal.ts';
 
 /** Tolerance in milliseconds, because workers round the duration of a step. */
 const ROUNDING_MS = 2;
-/** A step entry with this occurrence number or a higher one is metadata that a codec or an SDK has written about another entry. */
-const NOTE_OCCURRENCE = 1_000_000;
 const LOST_MESSAGE =
   'Another branch went on while this receive waited, so it counts as the loser of a race, even if all branches are awaited. ' +
   'It has taken no message. Receive after the other branches, since the mailbox keeps messages, or catch Lost and receive again.';
@@ -137,7 +135,7 @@ function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | unde
     const { kind, form, name } = entry;
     const isMark =
       form === 'UNDO' ||
-      entry.occurrence >= NOTE_OCCURRENCE ||
+      entry.occurrence >= NOTE_OCCURRENCE_MIN ||
       name.startsWith('millrace:') ||
       (form === 'RECEIVE' && entry.failureType === LOST);
     if (entry.isFailed && entry.value === RETRIED) retried.add(name);

@@ -7,13 +7,10 @@
  */
 import { documentMembers, documentOfVariables } from '../../protocol/document.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { type NewEntry, RETRIED } from '../../protocol/values/journal.ts';
+import { type NewEntry, NOTE_OCCURRENCE_MIN, RETRIED } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing/processing.ts';
 import { replaceLocal } from '../processing/variables.ts';
 import { addMark, dropMarks } from './marks.ts';
-
-/** Entries with this occurrence number or a higher one are metadata of codecs and SDKs, not steps of the handler. */
-const NOTE_OCCURRENCE_MIN = 1_000_000;
 
 /** The values to restore, as JSON text by variable name. An empty text means that the variable did not exist. */
 function replacedValues(p: Processing, jobKey: number): Map<string, string> {

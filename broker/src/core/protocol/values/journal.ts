@@ -55,6 +55,8 @@ export const form = since(
 export const LOST = 'Lost';
 /** The value of a failed step that gets another try. */
 export const RETRIED = '{"retried":true}';
+/** A step entry with this occurrence number or a higher one is metadata that a codec or an SDK has written about another entry. */
+export const NOTE_OCCURRENCE_MIN = 1_000_000;
 
 /** `races`: the names of the races that an entry is in, the outermost first. `decidesRace`: it wins the last of them when it settles. */
 const raceFields = { races: since(5, list(text())), decidesRace: since(5, flag()) };
