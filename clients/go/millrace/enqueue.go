@@ -102,7 +102,7 @@ type EnqueueRequest struct {
 	Debounce time.Duration
 	TenantID string
 
-	// IfExists needs an ID. Only IfExistsAfter goes with a Debounce. Default: IfExistsKeep.
+	// IfExists needs an ID. Default: IfExistsKeep. With a Debounce, that counts as IfExistsAfter, and the others are refused.
 	IfExists IfExists
 	// At is when workers get the job. With a Delay, the later time counts. Default: now.
 	At time.Time
@@ -228,9 +228,9 @@ func (r EnqueueRequest) typed(isOld bool) (*api.EnqueueJobRequest, error) {
 // "after" with a debounce, so a plain "after" is sent with a longest wait of 0.
 func letLatestWin(job *api.EnqueueJobRequest) {
 	after := api.IfExists(IfExistsAfter)
-	if job.Debounce > 0 {
-		job.IfExists = cmp.Or(job.IfExists, after)
-	} else if job.IfExists == after && job.DebounceMax == nil {
+	if keeps := job.IfExists == "" || job.IfExists == api.IfExists(IfExistsKeep); keeps && job.Debounce > 0 {
+		job.IfExists = after
+	} else if job.IfExists == after && job.Debounce <= 0 && job.DebounceMax == nil {
 		job.DebounceMax = new(time.Duration)
 	}
 }

@@ -19,6 +19,8 @@ func TestTheLatestCallWins(t *testing.T) {
 		hasMax  bool
 	}{
 		{EnqueueRequest{Debounce: time.Second}, IfExistsAfter, false},
+		{EnqueueRequest{Debounce: time.Second, IfExists: IfExistsKeep}, IfExistsAfter, false},
+		{EnqueueRequest{Debounce: time.Second, IfExists: IfExistsAfter}, IfExistsAfter, false},
 		{EnqueueRequest{IfExists: IfExistsAfter}, IfExistsAfter, true},
 		{EnqueueRequest{IfExists: IfExistsReplace}, IfExistsReplace, false},
 	} {

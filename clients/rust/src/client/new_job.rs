@@ -289,7 +289,7 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Needs an id. Only [`IfExists::After`] goes with a debounce, and is then the default. Otherwise the default is [`IfExists::Keep`].
+    /// Needs an id. Default: [`IfExists::Keep`]. With a debounce, that counts as [`IfExists::After`], and the others are refused.
     pub fn if_exists(mut self, choice: IfExists) -> Self {
         self.request.if_exists = match choice {
             IfExists::Keep => None,

@@ -106,8 +106,8 @@ public final class NewJob<O> {
   }
 
   /**
-   * Needs an id. Only {@link IfExists#AFTER} goes with a debounce, and is then the default.
-   * Otherwise the default is {@link IfExists#KEEP}.
+   * Needs an id. Default: {@link IfExists#KEEP}. With a debounce, that counts as {@link
+   * IfExists#AFTER}, and the others are refused.
    */
   public NewJob<O> ifExists(IfExists rule) {
     if (rule == IfExists.KEEP) {
