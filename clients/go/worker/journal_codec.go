@@ -64,8 +64,9 @@ func (c *jobCodec) hide(ctx context.Context, entry *millracepb.NewEntry) ([]*mil
 	if wait != nil {
 		wait.MessageName = cmp.Or(wait.MessageName, entry.Name)
 	}
-	keys := slices.Concat([]string{wait.GetMessageName(), wait.GetCorrelationKey(), step.GetFailure().GetCode()},
-		entry.Receive.GetNames(), cmp.Or(entry.GetCall(), entry.CallAll.GetCall()).GetTags().GetValues())
+	call := cmp.Or(entry.GetCall(), entry.CallAll.GetCall())
+	keys := slices.Concat([]string{wait.GetMessageName(), wait.GetCorrelationKey(), step.GetFailure().GetCode(), call.GetQueue()},
+		entry.Receive.GetNames(), call.GetTags().GetValues())
 	if err := c.PrepareEntry(ctx, entry.Name, keys...); err != nil {
 		return nil, err
 	}

@@ -342,6 +342,7 @@ async def expect_refused_keys(client: Client, codec: Codec) -> None:
     secret, refusal = {"customerId": 17, "iban": IBAN}, "found that of 'iban'"
     for command in (
         client.enqueue("pay", {"payees": [secret]}, id=f"pay-{IBAN.lower()}"),
+        client.enqueue("pay", secret, queue=IBAN),
         client.publish_message("paid", IBAN, variables=secret),
         client.broadcast_signal(IBAN, secret),
         client.create_instance("pay", secret, request_id=IBAN),

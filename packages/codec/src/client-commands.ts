@@ -50,7 +50,7 @@ const WITH_VARIABLES = [
 ] as const satisfies readonly (keyof Commands)[];
 const HOLDERS = ['activate', 'move', 'elements', 'result', 'activateElements', 'plan'];
 /** Members of a request that the broker must read, so they cannot be encrypted. They are checked for values that should be. */
-const KEYS = ['id', 'businessId', 'requestId', 'messageId', 'correlationKey', 'name', 'signalName', 'code', 'sequence', 'tags'];
+const KEYS = ['id', 'businessId', 'requestId', 'messageId', 'correlationKey', 'name', 'signalName', 'code', 'sequence', 'queue', 'tags'];
 
 export function wrapCommands<C extends Commands>(client: C, open: Open): C {
   const sending =

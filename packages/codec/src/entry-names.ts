@@ -106,6 +106,6 @@ export class EntryNames {
 
 function keysOf(entry: NewJournalEntry): readonly string[] {
   if (entry.kind === 'wait') return entry.names ?? [entry.messageName, entry.correlationKey];
-  if (entry.kind === 'call') return entry.tags ?? [];
+  if (entry.kind === 'call') return [entry.queue ?? [], entry.tags ?? []].flat();
   return entry.kind === 'step' && entry.failure ? [entry.failure.code] : [];
 }

@@ -65,7 +65,7 @@ test.each([true, false])('clients, relays and workers refuse a sealed value in w
   const { broker, client, codec, written } = await begin(texts);
   const [id, variables] = [`pay ${IBAN.toLowerCase().replace(/.{4}/g, '$& ')}`, { payees: [secret] }];
   for (const send of [
-    ...[{ id }, { tags: [id] }, { sequence: id }].map((options) => () => client.enqueue('pay', variables, options)),
+    ...[{ id }, { tags: [id] }, { sequence: id }, { queue: IBAN }].map((options) => () => client.enqueue('pay', variables, options)),
     ...[{ name: id }, { correlationKey: id }, { messageId: id }].map(
       (own) => () => client.publishMessage({ name: 'paid', variables, ...own }),
     ),

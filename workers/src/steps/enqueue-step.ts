@@ -27,7 +27,7 @@ export function enqueueStep(
     const options = optionsOf(step.id, given, definition?.defaults ?? {}, tenantId);
     try {
       const input = codec ? await codec.encode(variables) : passedOn(variables);
-      codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.tags ?? []].flat(), input);
+      codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.queue ?? [], given.tags ?? []].flat(), input);
       // No schema can read sealed values. The worker of the job checks them.
       const { key } = await enqueue(definition && input !== variables ? { ...definition, input: undefined } : job, input, options);
       return { key };

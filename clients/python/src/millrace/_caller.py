@@ -41,7 +41,7 @@ LEFT_OUT: Any = _LeftOut()
 _EPOCH = datetime.fromtimestamp(0, UTC)
 _MATCHED = frozenset(
     {"id", "business_id", "message_id", "request_id", "correlation_key", "error_code"}
-    | {"name", "signal_name", "sequence", "tags", "values"}
+    | {"name", "signal_name", "sequence", "queue", "tags", "values"}
 )
 """Fields that the broker must compare, and so gets unencrypted.
 

@@ -381,7 +381,8 @@ def options_to_wire(job: JobOptions) -> pb.JobOptions:
 
 def keys_of(new: NewJob) -> tuple[object, ...]:
     """Return the texts that the broker matches, which a codec cannot seal."""
-    return new.id, new.sequence, *([new.tags] if isinstance(new.tags, str) else new.tags or ())
+    tags = [new.tags] if isinstance(new.tags, str) else new.tags or ()
+    return new.id, new.sequence, new.queue, *tags
 
 
 def request_of(new: NewJob, *, is_old: bool = False) -> api.EnqueueJobRequest:

@@ -49,7 +49,9 @@ impl Schedules<'_> {
     pub async fn set<Out>(&self, schedule: NewSchedule<Out>) -> Result<Schedule, Error> {
         let mut request = schedule.wire(&self.tenant_id)?;
         if let Some(settings) = &mut request.settings {
-            settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables), &[&request.id]).await?;
+            let tags = settings.tags.iter().flat_map(|tags| &tags.values);
+            let keys: Vec<_> = tags.chain(&settings.queue).chain([&request.id]).map(String::as_str).collect();
+            settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables), &keys).await?;
         }
         Ok(Schedule::of(self.client.send(rpcs::SET_SCHEDULE, request).await?.schedule.unwrap_or_default()))
     }

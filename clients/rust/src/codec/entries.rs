@@ -69,8 +69,8 @@ pub(super) fn write(subjects: &Subjects, entries: Vec<NewEntry>, has_journal: bo
 /// The identifiers in an entry that stay unencrypted. A wait's message name defaults to the entry's name, so it is filled in here, before
 /// an alias replaces that.
 fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
-    fn tags_of(call: &CallEntry) -> impl Iterator<Item = &String> {
-        call.tags.iter().flat_map(|tags| &tags.values)
+    fn keys_of_call(call: &CallEntry) -> impl Iterator<Item = &String> {
+        call.tags.iter().flat_map(|tags| &tags.values).chain(&call.queue)
     }
     match &mut entry.kind {
         Some(Kind::Wait(wait)) => {
@@ -80,10 +80,10 @@ fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
             vec![&wait.message_name, &wait.correlation_key]
         }
         Some(Kind::Step(step)) => step.failure.iter().map(|failure| &failure.code).collect(),
-        Some(Kind::Call(call)) => tags_of(call).collect(),
+        Some(Kind::Call(call)) => keys_of_call(call).collect(),
         _ => {
-            let tags = entry.call_all.iter().flat_map(|all| &all.call).flat_map(tags_of);
-            entry.receive.iter().flat_map(|receive| &receive.names).chain(tags).collect()
+            let keys = entry.call_all.iter().flat_map(|all| &all.call).flat_map(keys_of_call);
+            entry.receive.iter().flat_map(|receive| &receive.names).chain(keys).collect()
         }
     }
 }

@@ -4,7 +4,7 @@ import { accessor, block, javadoc, memberName, spaced, wireClass } from './sourc
 import { javaValue } from './values.ts';
 
 /** The broker matches these in plain, so the codec checks that they show no sealed value. */
-const MATCHED = new Set('id name signal_name correlation_key message_id business_id request_id error_code sequence tags'.split(' '));
+const MATCHED = new Set('id name signal_name correlation_key message_id business_id request_id error_code sequence queue tags'.split(' '));
 
 /** Jackson 2 and 3 both read it. Unlike the accessors, the fields need no module for `Optional`. */
 const AS_JSON =

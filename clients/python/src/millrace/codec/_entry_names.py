@@ -65,7 +65,8 @@ class EntryNames:
             entry.wait.message_name = entry.wait.message_name or entry.name
         keys = (entry.wait.message_name, entry.wait.correlation_key, entry.step.failure.code)
         call = entry.call_all.call if entry.HasField("call_all") else entry.call
-        check_keys([*keys, *entry.receive.names, *call.tags.values], self._secrets, refuses=True)
+        names = (*entry.receive.names, *call.tags.values, call.queue)
+        check_keys([*keys, *names], self._secrets, refuses=True)
         if not self._seals_all or (subject := subject_of()) is None:
             return []
         if entry.name not in self._aliases:

@@ -168,7 +168,7 @@ public final class NewJob<O> {
   /** The identifiers that the broker gets unencrypted, which the codec checks for secrets. */
   String[] keys() {
     return Stream.concat(
-            Stream.of(request.getId(), request.getSequence()),
+            Stream.of(request.getId(), request.getSequence(), request.getQueue()),
             request.getTags().getValuesList().stream())
         .toArray(String[]::new);
   }

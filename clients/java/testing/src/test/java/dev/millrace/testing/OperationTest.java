@@ -439,6 +439,8 @@ class OperationTest {
                 () ->
                     api.enqueueJob(
                         job -> job.type("any").variables(input).tags(tags -> tags.values(iban))),
+                () -> api.enqueueJob(job -> job.type("any").variables(input).queue(iban)),
+                () -> sealing.enqueue(NewJob.of("any", input).queue(iban)),
                 () ->
                     api.sendToRun(
                         send -> send.ref(ref -> ref.type("any").id(iban)).name("note").data(input)),
