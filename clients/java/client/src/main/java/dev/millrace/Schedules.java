@@ -29,8 +29,8 @@ public final class Schedules {
   public boolean set(NewSchedule schedule) {
     var request =
         SetScheduleRequest.newBuilder().setId(schedule.id).setTenantId(client.tenant(null));
-    request.setSettings(
-        schedule.settings.clone().setVariables(client.write(schedule.variables, schedule.id)));
+    var variables = client.write(schedule.variables, schedule.id, schedule.settings.getQueue());
+    request.setSettings(schedule.settings.clone().setVariables(variables));
     if (!schedule.settings.getJobType().isEmpty()) {
       request
           .getSettingsBuilder()

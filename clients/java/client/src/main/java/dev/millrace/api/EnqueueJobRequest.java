@@ -244,7 +244,7 @@ public final class EnqueueJobRequest {
     if (this.callerLeaseToken != null) {
       wire.setCallerLeaseToken(this.callerLeaseToken);
     }
-    var coded = calls.withKeys(wire.getRequestId(), wire.getId(), wire.getTags().getValuesList(), wire.getSequence());
+    var coded = calls.withKeys(wire.getRequestId(), wire.getId(), wire.getTags().getValuesList(), wire.getSequence(), wire.getQueue());
     if (this.variables != null) {
       wire.setVariables(coded.writeVariables(this.variables));
     }

@@ -343,7 +343,7 @@ public final class ScheduleSettings {
     if (this.waitWhenSuspended != null) {
       wire.setWaitWhenSuspended(this.waitWhenSuspended);
     }
-    var coded = calls.withKeys(wire.getTags().getValuesList());
+    var coded = calls.withKeys(wire.getQueue(), wire.getTags().getValuesList());
     if (this.variables != null) {
       wire.setVariables(coded.writeVariables(this.variables));
     }
