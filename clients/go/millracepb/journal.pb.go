@@ -546,6 +546,7 @@ type JournalEntry struct {
 	// Why it has failed. Absent if it has not. A wait fails only with `JournalFull` or `Lost`.
 	Failure *EntryFailure `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
 	// true: a step or call that was written with `has_undo` and has succeeded, or such a fan-out with a child that has.
+	// Also such a call or fan-out that is open.
 	HasUndo *bool `protobuf:"varint,6,opt,name=has_undo,json=hasUndo,proto3,oneof" json:"has_undo,omitempty"`
 	// Of a CallAllEntry, whose value is empty: where its outcomes are. With a `failure`, the fan-out was stopped by a race
 	// or by the end of its run. Its outcomes are then only for the undo, and the handler does not get the entry.

@@ -58,6 +58,8 @@ type journal struct {
 	positions map[entryKey]int
 	// open are the entries that were open at the delivery. An old journal lists only its calls.
 	open []entryKey
+	// callsWithUndo are the calls and fan-outs with an undo that were open at a delivery, or were written since.
+	callsWithUndo []entryKey
 	// format is that of its first entry. It never changes.
 	format     uint32
 	hasEntries bool
@@ -113,6 +115,17 @@ func (j *journal) position(key entryKey) int {
 	return -1
 }
 
+// hasWorkToUndo reports whether the end of the run could undo something. A child of an open call may complete at any moment, so that
+// call counts.
+func (j *journal) hasWorkToUndo() bool {
+	return slices.ContainsFunc(j.settled, (*millracepb.JournalEntry).GetHasUndo) ||
+		slices.ContainsFunc(j.callsWithUndo, func(key entryKey) bool { return j.position(key) < 0 })
+}
+
+func isCallWithUndo(entry *millracepb.NewEntry) bool {
+	return entry.GetCall().GetHasUndo() || entry.CallAll.GetCall().GetHasUndo()
+}
+
 // readHeader adds what the latest delivery of the job has brought.
 func (j *journal) readHeader() error {
 	delivery := j.held.delivery()
@@ -139,6 +152,9 @@ func (j *journal) readHeader() error {
 			return err
 		}
 		j.open = append(j.open, keyOf(entry))
+		if entry.GetHasUndo() {
+			j.callsWithUndo = append(j.callsWithUndo, keyOf(entry))
+		}
 	}
 	if j.held.codec != nil && strings.Contains(delivery.CustomHeaders, journalHeader) {
 		j.held.codec.ContinueJournal()
@@ -181,7 +197,7 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 		return nil, nil, err
 	}
 	for _, entry := range request.Entries {
-		if entry.GetCall().GetHasUndo() || entry.CallAll.GetCall().GetHasUndo() {
+		if isCallWithUndo(entry) {
 			entry.Edition = proto.Uint32(format.OfCallWithUndo)
 		} else if !j.isOld() {
 			entry.Edition = &j.format

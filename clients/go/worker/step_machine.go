@@ -415,6 +415,11 @@ func (r *execution) write(parks bool) {
 	for _, q := range r.marked {
 		started = append(started, q.key)
 	}
+	for _, entry := range r.unsent {
+		if isCallWithUndo(entry) {
+			r.journal.callsWithUndo = append(r.journal.callsWithUndo, entryKey{callKind, entry.Name, entry.Occurrence})
+		}
+	}
 	request := &millracepb.WriteJournalRequest{Known: uint32(len(r.journal.settled)), Entries: r.unsent, Park: parks, Marks: marksOf(started, r.failed)}
 	if parks {
 		request.StayMs = r.beginStay()

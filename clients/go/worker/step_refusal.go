@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"millrace.dev/clients/go/internal/variables"
@@ -93,7 +92,7 @@ func (a *attempt) progressOf(job *Job) (hasUnread, hasUndos bool) {
 	e := a.steps.Load()
 	e.journal.mu.Lock()
 	defer e.journal.mu.Unlock()
-	return len(e.unasked()) > 0, slices.ContainsFunc(e.journal.settled, (*millracepb.JournalEntry).GetHasUndo)
+	return len(e.unasked()) > 0, e.journal.hasWorkToUndo()
 }
 
 // unreadable returns the failure for an input that this worker cannot read. If the run has begun, another version of the worker has read

@@ -3,6 +3,7 @@ import { defineJob } from '@millrace/client';
 import { NonRetryable } from '@millrace/worker';
 import { runHandler } from '@millrace/worker/testing';
 import { describe, expect, test } from 'vitest';
+import { jobResource } from '../../../broker/src/core/protocol/job-definition.ts';
 import { type NewEntry, newEntry } from '../../../broker/src/core/protocol/values/journal.ts';
 import { checkedEntries } from '../../../broker/src/shell/gateway/service/commands/new-entries.ts';
 import { type Attempt, callJob, part, RunEngines, textsOf, UNDO, UNDONE } from './run-engines.ts';
@@ -55,6 +56,37 @@ describe.each(['restarted', 'moved'] as const)('a run that is %s', (mode) => {
     if (isMadeAgain) run.park(run.attempt(), fanOut);
     run.move();
     expect(undoneOutcomes(run)).toEqual(['0', 'Canceled', '2']);
+  });
+
+  test.each(['cancel', 'lose', 'win'] as const)('keeps those of a loser if a retry repeats its race (then: %s)', (then) => {
+    const racing = (entry: NewEntry): NewEntry => ({ ...entry, edition: 2027, races: ['race'], decidesRace: true });
+    const race = [racing(withUndo(part(4, 1))), racing(callJob({ name: 'quote', target: 'job.quote', jobType: 'quote' }))];
+    const run = new RunEngines(mode);
+    run.ask('DEPLOYMENT', 'CREATE', -1, { resources: [jobResource('quote')] });
+    run.park(run.attempt(), newEntry.complete({ ...UNDO, edition: 2027 }), ...race);
+    complete(run, 0);
+    run.end(run.attempt('child'), 'FAIL');
+    complete(run, 2);
+    run.end(run.attempt('quote'), 'FAIL');
+    run.end(run.attempt(), 'FAIL');
+    expect(run.toRun('RETRY')?.rejectionReason).toBe('');
+    if (then !== 'cancel') run.park(run.attempt(), ...race);
+    if (then === 'lose') run.end(run.attempt('quote'), 'COMPLETE');
+    if (then === 'win') for (const n of [1, 3]) complete(run, n);
+    run.move();
+    expect(undoneOutcomes(run)).toEqual(then === 'win' ? ['0', '1', '2', '3'] : ['0', 'Canceled', '2', 'Canceled']);
+  });
+
+  test('gets an incident if it fails after a manual retry, before the handler has made the fan-out again', () => {
+    const run = new RunEngines(mode, { failsWhenExhausted: true });
+    run.park(run.attempt(), newEntry.complete({ ...UNDO, edition: 2027 }), withUndo(part(2, 1)));
+    complete(run, 0);
+    run.end(run.attempt('child'), 'FAIL');
+    run.end(run.attempt(), 'FAIL', { retries: -1 });
+    expect(run.toRun('RETRY')?.rejectionReason).toBe('');
+    run.end(run.attempt(), 'FAIL');
+    expect([run.view()?.state, run.offered()]).toEqual(['FAILED', []]);
+    expect(undoneOutcomes(run)).toEqual(['0', 'Canceled']);
   });
 
   test.each([CALL, withUndo(part(1, 1))])('ends at once if no child of $name has completed', (call) => {

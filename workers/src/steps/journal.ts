@@ -88,6 +88,8 @@ export function hasJournal(headersJson: string): boolean {
 export class Journal {
   readonly #parts: JournalParts;
   readonly #positions = new Map<string, number>();
+  /** The ids of the calls and fan-outs with an undo that this delivery has written. */
+  readonly #callsWithUndo = new Set<string>();
   #isMade = false;
   #isClosed = false;
   #isStaying = false;
@@ -164,6 +166,12 @@ export class Journal {
     return this.#positions.has(idOf(UNDO_ANNOUNCED));
   }
 
+  /** Whether the end of the run could undo something. A child of an open call may complete at any moment, so that call counts. */
+  get hasWorkToUndo(): boolean {
+    const calls = [...this.#callsWithUndo, ...this.open.filter(({ hasUndo }) => hasUndo).map(idOf)];
+    return this.settled.some(({ hasUndo }) => hasUndo) || calls.some((id) => !this.#positions.has(id));
+  }
+
   /** When the worker next polls for settled entries, by an empty write. */
   get pollAtMs(): number {
     return Math.max(this.#wroteAtMs + POLL_MS_MIN, Math.min(this.#wroteAtMs + POLL_MS_MAX, this.#nextDueAtMs));
@@ -212,6 +220,7 @@ export class Journal {
 
   /** Begins a write. The caller waits until none is under way. */
   write(entries: readonly NewJournalEntry[], park: boolean, marks: Marks = {}): void {
+    for (const entry of entries) if (entry.kind === 'call' && entry.hasUndo) this.#callsWithUndo.add(idOf(entry));
     this.#wroteAtMs = this.#parts.timing.now();
     const written = this.#write(this.isOld ? entries : entries.map((entry) => ({ ...entry, edition: FORMAT })), park, marks);
     this.#occupy(park ? written.then(() => this.#endStay()) : written);

@@ -44,5 +44,5 @@ export function finalOutcome(own: Outcome, refusal: Outcome | undefined, journal
  */
 function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
   if (end.kind !== 'fail' || !journal || journal.isOld || finalMark in end || NonRetryable.is(end.cause)) return end;
-  return journal.settled.some(({ hasUndo }) => hasUndo) ? asIncident({ ...end }) : end;
+  return journal.hasWorkToUndo ? asIncident({ ...end }) : end;
 }

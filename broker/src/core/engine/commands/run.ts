@@ -29,7 +29,7 @@ import { replaceLocal, visibleVariables } from '../processing/variables.ts';
 import { ownsRoutingKey, refuseEra } from '../routing/claims.ts';
 import { redirectMessage } from '../routing/routing.ts';
 import { dropFailedRun, linkRun, sealFailedRun, unsealFailedRun } from '../runs/failed-runs.ts';
-import { retriedJournal } from '../runs/kept-children.ts';
+import { keepOutcomes, retriedJournal } from '../runs/kept-children.ts';
 import { isNamed } from '../runs/kept-entries.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../runs/open-run.ts';
 import { endReferral, hasStayed, refer, referralOf } from '../runs/referrals.ts';
@@ -311,12 +311,14 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   const keptBefore = ({ openedAfter }: Entry): number => kept.findLastIndex(({ order }) => order <= openedAfter) + 1;
   for (const [key, open] of dropped.length === 0 ? [] : journals.of(jobKey).open())
     if (hasFormat || open.form === 'RECEIVE') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...open, openedAfter: keptBefore(open) });
+  const withUndo = fromStep === '' ? dropped.filter(({ form, hasUndo }) => form === 'FAN_OUT' && hasUndo) : [];
+  // Such a fan-out has failed if it has lost a race, which now runs again.
+  for (const entry of withUndo) if (entry.isFailed) keepOutcomes(p, entry);
   for (const entry of dropped) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', keyOf(entry), { ...entry, value: '' });
   // A fan-out (one call with many children) that runs again may have completed children to undo. If the run is canceled before the handler
   // repeats the fan-out, they must still be undone. So it stays open without inputs, and the worker's next write replaces it.
-  for (const entry of fromStep === '' ? dropped : [])
-    if (entry.form === 'FAN_OUT' && entry.hasUndo && !entry.isFailed)
-      p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, order: 0, endTime: -1, openedAfter: keptBefore(entry) });
+  const reopened = { order: 0, endTime: -1, isFailed: false, failureType: '' };
+  for (const entry of withUndo) p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, ...reopened, openedAfter: keptBefore(entry) });
   for (const [index, entry] of kept.entries())
     if (entry.order !== index + 1)
       p.emit('JOURNAL_ENTRY', 'SETTLED', keyOf(entry), {

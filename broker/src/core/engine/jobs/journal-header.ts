@@ -62,7 +62,7 @@ function writeEntry(entry: Entry): void {
   writeText(entryOut, ENTRY.name, entry.name);
   writeNumber(entryOut, ENTRY.occurrence, entry.occurrence);
   writeText(entryOut, ENTRY.value, entry.value);
-  if (isUndoable(entry)) writeNumber(entryOut, ENTRY.hasUndo, 1);
+  if (isUndoable(entry) || (entry.hasUndo && entry.order === 0)) writeNumber(entryOut, ENTRY.hasUndo, 1);
   if (entry.form === 'FAN_OUT') {
     fanOutOut.reset();
     writeNumber(fanOutOut, FAN_OUT.number, entry.fanOutNumber);

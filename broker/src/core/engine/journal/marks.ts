@@ -47,6 +47,15 @@ export function lacksOnlyOutcomes({ state: { journals } }: Processing, jobKey: n
   return journal.undoableCount === 0 && journal.marks('STARTED').length > 0 && journal.marks('FAILED').length === 0;
 }
 
+/**
+ * Whether a fan-out has children to undo from before a manual retry, and the handler has not repeated it yet. The worker does not know of
+ * it, so it cannot keep an ordinary error from undoing them.
+ */
+export function lacksFanOut({ state: { journals } }: Processing, jobKey: number): boolean {
+  const journal = journals.of(jobKey);
+  return journal.open().some(([, entry]) => journal.hasChildrenToUndo(entry) && journal.fanOuts.lacksInputs(entry));
+}
+
 /** The error code of the failed step or call that has ended the handler. Empty in format 0, where a FAILED mark names no entry. */
 export function failureCodeOf({ state: { journals } }: Processing, jobKey: number): string {
   const journal = journals.of(jobKey);

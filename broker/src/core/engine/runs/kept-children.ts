@@ -44,8 +44,11 @@ export function retriedJournal(p: Processing, jobKey: number, fromStep: string):
     unsettled: rowsOf([...journal.open(), ...journal.marks('STARTED')]),
     wasCutOff: mayBeInStep(p, jobKey),
     causes: rowsOf(journal.marks('FAILED')),
+    // The unfinished children of a fan-out that has lost a race have no outcome to keep. `keepOutcomes` saves those of the others.
     outcomeMarksOf: (entry: Entry) =>
-      entry.form === 'FAN_OUT' && children.size > 0 ? outcomeMarks(entry, packOutcomes(journals, entry) ?? '', children) : undefined,
+      entry.form === 'FAN_OUT' && !entry.isFailed && children.size > 0
+        ? outcomeMarks(entry, packOutcomes(journals, entry) ?? '', children)
+        : undefined,
   };
   return keptEntries(parts, fromStep);
 }
@@ -101,8 +104,8 @@ export function keepsChildrenOf(
   return bytes <= KEPT_BYTES_MAX && marks.some(({ name }) => callOfKeptChild(name).name === call.name);
 }
 
-/** Keeps the outcomes that an open fan-out has so far, so that those children do not run again. */
-function keepOutcomes(p: Processing, { jobKey, fanOutNumber }: Entry): void {
+/** Keeps the outcomes that an open or stopped fan-out has so far, so that those children do not run again. */
+export function keepOutcomes(p: Processing, { jobKey, fanOutNumber }: Entry): void {
   const { journals } = p.state;
   const keys = [...(journals.of(jobKey).fanOuts.get(fanOutNumber)?.children.values() ?? [])].sort((one, other) => one - other);
   for (const [index, key] of keys.entries()) {

@@ -10,7 +10,7 @@ import { raiseIncident } from '../bpmn/lifecycle/incident.ts';
 import { terminateElement } from '../bpmn/lifecycle/termination.ts';
 import { settleCall } from '../journal/calls.ts';
 import { loseRaces } from '../journal/mailbox.ts';
-import { failureCodeOf, lacksOnlyOutcomes } from '../journal/marks.ts';
+import { failureCodeOf, lacksFanOut, lacksOnlyOutcomes } from '../journal/marks.ts';
 import { endStepCheckpoints } from '../journal/step-checkpoints.ts';
 import { contextOf, type ElementContext, type Failure } from '../processing/element-context.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -42,8 +42,9 @@ export function exhaustJob(context: ElementContext, failure: Failure, jobKey: nu
   const { processInstanceKey, processDefinitionKey } = context.instance;
   const ends = p.state.jobs.get(jobKey)?.value.run.failsWhenExhausted === true && p.state.journals.of(jobKey).undoing === undefined;
   const root = p.state.elements.get(processInstanceKey);
+  const needsRetry = lacksOnlyOutcomes(p, jobKey) || lacksFanOut(p, jobKey);
   // After a migration the job may be a task of a deployed process, which cannot end as failed.
-  if (!ends || lacksOnlyOutcomes(p, jobKey) || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
+  if (!ends || needsRetry || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
     return raiseIncident(context, failure, jobKey, elementId);
   if (!beginUndo(p, processInstanceKey, { failureType: 'Failed', failureMessage: failure.problem }))
     failRun(p, root, jobKey, failure.problem);

@@ -50,6 +50,6 @@ def require_incident(held: HeldJob, failure: Failed) -> None:
         return
     # Without a current attempt, an interceptor or the codec has failed before the handler began.
     is_unread = journal.is_unread or (held.current is None and journal.has_entries)
-    can_undo = not journal.is_old and any(one.has_undo for one in journal.settled)
+    can_undo = not journal.is_old and journal.has_work_to_undo
     if is_unfit(failure.cause) or ((is_unread or can_undo) and not is_final(failure.cause)):
         failure.retries = INCIDENT

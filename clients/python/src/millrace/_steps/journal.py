@@ -26,7 +26,7 @@ from millrace._json import (
     JOURNAL_HEADER,
     load_variables,
 )
-from millrace._steps.names import CALL, CUT_OFF_SUFFIX, UNDO, UNDOING, id_of
+from millrace._steps.names import CALL, CUT_OFF_SUFFIX, UNDO, UNDOING, id_of, is_call_with_undo
 from millrace._steps.refusal import INCIDENT
 from millrace._time import Backoff
 from millrace._worker.held import Phase
@@ -89,6 +89,7 @@ class Journal:
         self._merged: ActivatedJob | None = None
         self._parked_with: str | None = None
         self._unread: Sequence[pb.JournalEntry] = ()
+        self._calls_with_undo: set[EntryId] = set()
         self.positions: dict[EntryId, int] = {}
         self.settled: list[pb.JournalEntry] = []
         self.unrecorded: set[EntryId] = set()
@@ -142,6 +143,12 @@ class Journal:
         return UNDO in self.positions
 
     @property
+    def has_work_to_undo(self) -> bool:
+        """Whether the end of the run could undo something, such as the child of an open call."""
+        has_open_call = any(one not in self.positions for one in self._calls_with_undo)
+        return has_open_call or any(one.has_undo for one in self.settled)
+
+    @property
     def poll_at(self) -> float:
         """When the worker next polls for settled entries, by an empty write."""
         return max(self._wrote_at + _POLL_MIN, min(self._wrote_at + POLL_MAX, self._next_due_at))
@@ -161,6 +168,7 @@ class Journal:
             return
         if earlier is None:
             self.open = [id_of(entry) for entry in state.open.entries]
+            self._calls_with_undo = {id_of(one) for one in state.open.entries if one.has_undo}
             self.interrupted_after = len(state.settled) if INTERRUPTED_HEADER in headers else -1
         # The field `edition` is the only sign of an open sleep or wait in an old journal.
         if state.HasField("edition") or state.settled or state.open.entries:
@@ -181,7 +189,9 @@ class Journal:
         unread, self._unread = self._unread, ()
         for entry in await codec.decode_entries(unread):
             self._add(entry)
-        self.open = [one._replace(name=codec.names.plain(one.name)) for one in self.open]
+        plain = {one: one._replace(name=codec.names.plain(one.name)) for one in self.open}
+        self.open = list(plain.values())
+        self._calls_with_undo = {plain.get(one, one) for one in self._calls_with_undo}
         codec.names.continue_journal()
 
     def write(
@@ -198,6 +208,7 @@ class Journal:
         """
         held = self._held
         self._wrote_at = held.runner.now()
+        self._calls_with_undo.update(id_of(one) for one in entries if is_call_with_undo(one))
         request = pb.WriteJournalRequest(
             job_key=held.wire.key, known=len(self.settled), entries=entries, park=park
         )
@@ -297,7 +308,7 @@ class Journal:
                     entry.ClearField("race")
                 else:
                     entry.edition = FORMAT
-                if entry.call.has_undo or entry.call_all.call.has_undo:
+                if is_call_with_undo(entry):
                     entry.edition = FORMAT_OF_CALL_WITH_UNDO
             await self._write_parts(request)
         held = self._held

@@ -73,6 +73,11 @@ def id_of(entry: pb.NewEntry | pb.JournalEntry) -> EntryId:
     return EntryId(kind, entry.name, entry.occurrence)
 
 
+def is_call_with_undo(entry: pb.NewEntry) -> bool:
+    """Return whether it is a call or fan-out whose completed children can be undone."""
+    return entry.call.has_undo or entry.call_all.call.has_undo
+
+
 def entry_name(name: object, key: object = None) -> str:
     """Join a name and a key. Raise ValueError or TypeError if no entry can have them."""
     if not isinstance(name, str) or not 0 < _length(name) <= NAME_MAX:

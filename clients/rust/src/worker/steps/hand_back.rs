@@ -24,7 +24,7 @@ impl Claim {
     pub(in crate::worker) fn needs_incident(&self, error: Option<&JobError>) -> bool {
         let Some(journal) = self.journal.get().map(|journal| journal.lock()) else { return false };
         let Some(error) = error else { return !journal.settled.is_empty() };
-        let may_undo = || journal.is_old == Some(false) && journal.settled.iter().any(|entry| entry.has_undo());
+        let may_undo = || journal.is_old == Some(false) && journal.has_work_to_undo();
         (journal.has_unread && error.may_pass()) || (!error.starts_undo() && may_undo())
     }
 }

@@ -73,6 +73,8 @@ pub(super) struct Entries {
     pub(super) open: Vec<JournalEntry>,
     /// The steps that have begun in this delivery, and have neither an entry nor lost a race.
     pub(super) unrecorded: HashSet<EntryId>,
+    /// The calls and fan-outs with an undo that this delivery has written.
+    calls_with_undo: HashSet<EntryId>,
     pub(super) is_undoing: bool,
     /// Whether it has format 0. `None` until the first entry decides it.
     pub(super) is_old: Option<bool>,
@@ -157,6 +159,18 @@ impl Entries {
         self.positions.get(id).copied()
     }
 
+    /// Must be called before a codec replaces the names.
+    pub(super) fn note_calls(&mut self, written: &[NewEntry]) {
+        let calls = written.iter().filter(|entry| is_call_with_undo(entry));
+        self.calls_with_undo.extend(calls.map(|entry| (EntryKind::Call, entry.name.clone(), entry.occurrence)));
+    }
+
+    /// Whether the end of the run could undo something. A child of an open call may complete at any moment, so that call counts.
+    pub(super) fn has_work_to_undo(&self) -> bool {
+        let mut calls = self.open.iter().filter(|entry| entry.has_undo()).map(id_of).chain(self.calls_with_undo.iter().cloned());
+        self.settled.iter().any(JournalEntry::has_undo) || calls.any(|id| self.position(&id).is_none())
+    }
+
     /// Returns the error of an earlier write that the broker or the codec has refused.
     pub(super) fn check(&mut self) -> Result<(), JobError> {
         // A broker without journals has nothing to undo, and knows no other incident.
@@ -202,11 +216,15 @@ pub(super) struct Write {
 
 /// A call with an undo names a later format than it has, so that a broker which would ignore the undo refuses it.
 fn format_of(entry: &NewEntry) -> u32 {
+    if is_call_with_undo(entry) { FORMAT_OF_CALL_WITH_UNDO } else { FORMAT.into() }
+}
+
+fn is_call_with_undo(entry: &NewEntry) -> bool {
     let call = match &entry.kind {
         Some(new_entry::Kind::Call(call)) => Some(call),
         _ => entry.call_all.as_ref().and_then(|all| all.call.as_ref()),
     };
-    if call.is_some_and(|call| call.has_undo()) { FORMAT_OF_CALL_WITH_UNDO } else { FORMAT.into() }
+    call.is_some_and(|call| call.has_undo())
 }
 
 /// Moves the entries that fit into a request. It has at most one part of a fan-out.

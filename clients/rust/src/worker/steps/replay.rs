@@ -459,6 +459,7 @@ impl Run {
 
     pub(super) fn write(&mut self, journal: &mut Entries, entries: Vec<NewEntry>) -> Write {
         (journal.is_writing, self.wrote_at) = (true, Some(Instant::now()));
+        journal.note_calls(&entries);
         Write { entries, known: journal.settled.len() as u32, marks: StepMarks::default(), parks_after: None, stay: None }
     }
 }

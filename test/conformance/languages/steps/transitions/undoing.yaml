@@ -176,3 +176,29 @@
   plan: [{ callAll: pay, inputs: [name: a, name: b, name: c], concurrency: 1, undo: true }]
   events: [await: child c, cancel, expect: { state: incident, error: "without the undo of 'pay#1', 'pay#0'" }, retry]
   expect: { state: canceled, effects: 'child a, child b, child c, pay#1:1:undo of b=b, pay#1:1:undo of b=b, pay#0:1:undo of a=a' }
+
+- case: an ordinary error does not undo the children of an open fan-out that an earlier delivery began
+  event: all undone
+  next: ended
+  run: { attempts: 2, onExhausted: fail }
+  answers: { 'child b': [hold] }
+  plan: [ctxAll: [[{ callAll: pay, inputs: [name: a, name: b], concurrency: 1, undo: true }], [receive: [go], throw: a bug]]]
+  events: [await: child b, send: go, expect: { state: incident, error: a bug, effects: 'child a, child b' }, cancel]
+  expect: { state: canceled, effects: 'child a, child b, pay#0:1:undo of a=a' }
+
+- case: an ordinary error does not undo the children of an open fan-out that its own delivery began
+  event: all undone
+  next: ended
+  run: { attempts: 1, onExhausted: fail }
+  answers: { 'child b': [hold], 'check:1': [hold] }
+  plan: [ctxAll: [[{ callAll: pay, inputs: [name: a, name: b], concurrency: 1, undo: true }], [step: check, throw: a bug]]]
+  events: [await: child b, await: check:1, release: check:1]
+  expect: { state: incident, error: a bug, effectsInAnyOrder: 'check:1, child a, child b' }
+
+- case: a call whose child has failed leaves nothing to undo, so an ordinary error ends the run
+  event: all undone
+  next: ended
+  run: { attempts: 1, onExhausted: fail }
+  answers: { 'child b': [410] }
+  plan: [{ call: b, undo: true, caught: true }, throw: a bug]
+  expect: { state: failed, error: a bug, effects: child b }

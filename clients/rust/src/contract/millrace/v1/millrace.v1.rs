@@ -704,6 +704,7 @@ pub struct JournalEntry {
     #[prost(message, optional, tag="5")]
     pub failure: ::core::option::Option<EntryFailure>,
     /// true: a step or call that was written with `has_undo` and has succeeded, or such a fan-out with a child that has.
+    /// Also such a call or fan-out that is open.
     #[prost(bool, optional, tag="6")]
     pub has_undo: ::core::option::Option<bool>,
     /// Of a CallAllEntry, whose value is empty: where its outcomes are. With a `failure`, the fan-out was stopped by a race

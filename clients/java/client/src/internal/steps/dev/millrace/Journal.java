@@ -1,6 +1,7 @@
 package dev.millrace;
 
 import dev.millrace.contract.gateway.ActivatedJob;
+import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.FanOut;
 import dev.millrace.contract.v1.FanOutsGrpc;
 import dev.millrace.contract.v1.JournalEntry;
@@ -16,6 +17,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -69,6 +72,10 @@ final class Journal {
 
   private final Map<Entries.Id, Settled> settled = new HashMap<>();
   private final List<Settled> inOrder = new ArrayList<>();
+
+  /** The calls and fan-outs with an undo, except those that have settled with nothing to undo. */
+  private final Set<Entries.Id> callsWithUndo = ConcurrentHashMap.newKeySet();
+
   private String decodedToken;
   private int count;
 
@@ -126,8 +133,13 @@ final class Journal {
     if (texts != null && wire.getCustomHeaders().contains(HEADER)) {
       texts.continueJournal();
     }
-    open =
-        state.getOpen().getEntriesList().stream().map(this::revealed).map(Entries.Id::of).toList();
+    var entries = state.getOpen().getEntriesList().stream().map(this::revealed).toList();
+    open = entries.stream().map(Entries.Id::of).toList();
+    entries.stream()
+        .filter(JournalEntry::getHasUndo)
+        .map(Entries.Id::of)
+        .filter(id -> get(id) == null)
+        .forEach(callsWithUndo::add);
     isUndoing = state.getUndoing();
     decodedToken = wire.getJobLeaseToken();
   }
@@ -139,6 +151,9 @@ final class Journal {
         var known = new Settled(count, revealed(entry));
         count++;
         job.unrecorded.remove(Entries.Id.of(known.entry()));
+        if (!entry.getHasUndo()) {
+          callsWithUndo.remove(Entries.Id.of(known.entry()));
+        }
         // A codec gives a sealed name a random alias, so two workers can write one step under two
         // aliases. The first counts.
         if (settled.putIfAbsent(Entries.Id.of(known.entry()), known) == null) {
@@ -183,6 +198,11 @@ final class Journal {
     return get(EntryNames.UNDO) != null;
   }
 
+  /** Whether the child of a call may have to be undone. That of an open one may complete soon. */
+  boolean hasCallToUndo() {
+    return !callsWithUndo.isEmpty();
+  }
+
   /** How many of the last entries are failed tries that another try follows. */
   int retriesAtEnd() {
     var at = inOrder.size();
@@ -207,6 +227,11 @@ final class Journal {
       // A replay does not emit what precedes an entry.
       job.output.flush();
     }
+    request.getEntriesList().stream()
+        .filter(Journal::isCallWithUndo)
+        .map(
+            call -> new Entries.Id(EntryKind.ENTRY_KIND_CALL, call.getName(), call.getOccurrence()))
+        .forEach(callsWithUndo::add);
     var part = WriteJournalRequest.newBuilder().setKnown(request.getKnown());
     var size = 0;
     for (var entry : hidden(request.getEntriesList())) {
@@ -232,8 +257,12 @@ final class Journal {
     return writePart(request.clearEntries().addAllEntries(part.getEntriesList()));
   }
 
+  private static boolean isCallWithUndo(NewEntry entry) {
+    return entry.getCall().getHasUndo() || entry.getCallAll().getCall().getHasUndo();
+  }
+
   private NewEntry withFormat(NewEntry entry) {
-    if (entry.getCall().getHasUndo() || entry.getCallAll().getCall().getHasUndo()) {
+    if (isCallWithUndo(entry)) {
       return entry.toBuilder().setEdition(Defaults.FORMAT_OF_CALL_WITH_UNDO).build();
     }
     return isOld ? entry : entry.toBuilder().setEdition(Defaults.FORMAT).build();

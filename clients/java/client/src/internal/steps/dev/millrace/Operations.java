@@ -503,6 +503,7 @@ final class Operations {
 
   /** Whether the failure of the last attempt may be a bug, which must not end or undo the run. */
   boolean isCodeAtFault(Throwable failure) {
-    return execution.needsIncident && (hasReturned || !JobFailure.isPermanent(failure));
+    return (execution.needsIncident || journal.hasCallToUndo())
+        && (hasReturned || !JobFailure.isPermanent(failure));
   }
 }
