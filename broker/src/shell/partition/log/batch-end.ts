@@ -1,4 +1,7 @@
-/** Finds the end of a batch. Only whole batches can be truncated. */
+/**
+ * Finds where a batch ends in a segment file of the log, because the log can be cut only between batches. Each batch is stored as one
+ * "frame", which repeats the checksum of the frame before, so whoever continues at the cut needs that checksum too.
+ */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { FrameCursor } from './frame-cursor.ts';

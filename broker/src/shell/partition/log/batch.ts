@@ -21,13 +21,10 @@ export interface LogBatch {
   readonly entries: readonly LogEntry[];
 }
 
-/**
- * Entries in the binary form of a frame. The partition appends this form, so it needs no object per
- * entry.
- */
+/** Entries in the binary form in which the log stores them. The partition appends this form, so it needs no object per entry. */
 export interface PackedEntries {
   readonly firstPosition: number;
-  /** Positions, at least 1. An entry may take several. */
+  /** How many log positions the entries take; at least 1. One entry may take several. */
   readonly count: number;
   /**
    * For each entry its length (unsigned 32 bits, little-endian) and its content. The append copies

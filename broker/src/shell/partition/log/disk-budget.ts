@@ -1,8 +1,7 @@
 /**
- * How much of a disk the logs of a broker use. A log needs about three segments: the current one,
- * the next one, and one that the stored state does not cover yet. On a large disk a segment has
- * 16 MiB. On a small disk all logs together need about a tenth of it, however many partitions there
- * are.
+ * How much of a disk the logs of a broker use. A log needs about three segment files: the current one, the preallocated next one, and an
+ * older one that cannot be deleted until its effects are in the stored state. On a large disk a segment has 16 MiB. On a small disk all
+ * logs together need about a tenth of it, however many partitions there are.
  */
 import type { DiskSpace } from '../../platform/disk.ts';
 

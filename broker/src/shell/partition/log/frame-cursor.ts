@@ -1,4 +1,4 @@
-/** Reads the frames of one segment file in order, and verifies each. */
+/** Reads the frames of one segment file of the log in order, and verifies each. A frame stores one batch of entries, with checksums. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { DiskFile } from '../../platform/disk.ts';
 import {
@@ -17,7 +17,10 @@ import {
 
 /** Bytes read with one call, while frames are small. */
 const CURSOR_WINDOW_BYTES = 256 * 1024;
-/** A frame of this size is read with the next header only. A full window would end within the next frame, which is then read twice. */
+/**
+ * A frame of at least this size is read together with only the next frame's header. A full window would end inside the next frame, which
+ * would then be read twice.
+ */
 const LARGE_FRAME_BYTES = 32 * 1024;
 
 /** Returns memory of so many bytes, with any content. */
@@ -51,7 +54,7 @@ export class FrameCursor {
     return this.#offset;
   }
 
-  /** Returns the frame at the cursor and moves behind it. With a fault the cursor does not move. */
+  /** Returns the frame at the cursor and moves past it. With a fault the cursor does not move. */
   next(expected: FrameExpectation, limitOffset: number, allocate?: Allocate): Frame | FrameFault {
     const at = this.#load(FRAME_HEADER_BYTES, limitOffset, allocate);
     const header = decodeFrameHeader(this.#window, at);
@@ -70,10 +73,7 @@ export class FrameCursor {
     this.#window = NO_WINDOW;
   }
 
-  /**
-   * Finds the next valid frame header at or after the cursor, and moves behind its first bytes.
-   * Undefined at the limit.
-   */
+  /** Finds the next valid frame header at or after the cursor, and moves past its first bytes. Undefined at the limit. */
   search(limitOffset: number): FrameHeader | undefined {
     while (this.#offset + FRAME_HEADER_BYTES <= limitOffset) {
       const at = this.#load(FRAME_HEADER_BYTES, limitOffset);

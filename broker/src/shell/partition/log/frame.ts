@@ -9,7 +9,7 @@ import { readUint53, writeUint53 } from './bytes.ts';
 
 /** Size of a frame's header. The same number of zero bytes marks the end of the log. */
 export const FRAME_HEADER_BYTES = 64;
-/** Size of the commit mark behind the body. */
+/** Size of the commit mark after the body. */
 const FRAME_TRAILER_BYTES = 8;
 /** Frames begin at multiples of this offset, so a search for the next frame can skip bytes. */
 export const FRAME_ALIGN_BYTES = 8;

@@ -1,7 +1,7 @@
 /** The meta record of a log: how far it was synced, where it begins, and its last truncation. */
 import { readUint53, writeUint53 } from './bytes.ts';
 
-/** Name of the file with the two slots of the meta record. */
+/** Name of the file with the meta record. It has two copies ("slots"), so that a torn write leaves one intact. */
 export const META_NAME = 'meta';
 
 const META_BYTES = 40;
@@ -16,8 +16,8 @@ export interface LogMeta {
   /** Number of truncations so far. */
   readonly epoch: number;
   /**
-   * Frames of an earlier epoch behind this position were truncated. They do not count, even if the
-   * file still has them.
+   * Where the last truncation has cut the log. Batches after this position that were written in an earlier epoch are void, even if a file
+   * still has them.
    */
   readonly cutPosition: number;
 }

@@ -21,6 +21,6 @@ export interface LogState {
   readonly activeFile: DiskFile;
   readonly lastCrc: number;
   readonly lastTerm: number;
-  /** The first number that no segment file ever had. */
+  /** The number of the next segment file. No number is used twice. */
   readonly nextNumber: number;
 }

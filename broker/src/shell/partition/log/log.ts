@@ -1,6 +1,9 @@
 /**
  * The log of a partition: it appends batches, makes them durable in order, and serves readers while
  * it grows.
+ *
+ * The log consists of segment files. Each batch is stored as one "frame" with checksums, and is staged in memory until the next write. A
+ * small meta record says where the log begins, how far it was synced, and where it was last truncated.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Disk, DiskFile } from '../../platform/disk.ts';
@@ -64,7 +67,7 @@ export class Log implements LogView {
   #nextNumber: number;
   #file: DiskFile;
   #active: Segment;
-  /** The active segment is written up to this offset. The frames behind it are staged. */
+  /** The active segment is written up to this offset. The frames after it are staged. */
   #writtenOffset: number;
   /** Files of segments that became full since the last sync. The next sync closes them. */
   #fullFiles: DiskFile[] = [];
@@ -246,7 +249,7 @@ export class Log implements LogView {
   }
 
   /**
-   * Removes everything behind a position, which must end a batch. Until it resolves, every append
+   * Removes everything after a position, which must end a batch. Until it resolves, every append
    * is refused.
    */
   async truncateAfter(position: number): Promise<LogProblem | undefined> {
@@ -256,7 +259,10 @@ export class Log implements LogView {
     return problem;
   }
 
-  /** Continues in a new file, and uses none of the present files again. Resolves with the segments before it. */
+  /**
+   * Begins a new segment, and never recycles the present files, so that erased data can be purged from them. Resolves with the segments
+   * before the new one.
+   */
   async seal(): Promise<readonly Segment[] | LogProblem> {
     if (this.#failure === undefined) await this.#state.files.renew(this.#nextNumber);
     return this.#inTurn(async () => {
@@ -265,13 +271,16 @@ export class Log implements LogView {
     });
   }
 
-  /** Puts a durable file with the end of the first segment in its place, unless `isCurrent` denies it. See `purge.ts`. */
+  /**
+   * Replaces the first segment by the durable file at `path`, a copy of it without its first batches. That purges erased data. It is
+   * refused if `isCurrent` says that the log has changed meanwhile.
+   */
   replaceFirst(segment: Segment, path: string, isCurrent: () => boolean): Promise<LogProblem | undefined> {
     return this.#inTurn(async () => {
       const [former] = this.#segments;
       if (former?.number !== segment.number || !isCurrent()) return this.#failure ?? refused('the log has changed meanwhile');
       try {
-        // With this record, both files are a valid beginning.
+        // The meta record comes first. After a crash, the log is then valid with either file.
         this.#meta = { ...this.#meta, firstPosition: segment.firstPosition };
         await this.#state.slots.writeBoth(encodeLogMeta(this.#meta));
         this.disk.rename(path, `${this.directory}/${segment.name}`);
@@ -347,7 +356,7 @@ export class Log implements LogView {
   }
 
   /**
-   * Writes the staged frames to the page cache, and zeros behind them that mark the end of the log.
+   * Writes the staged frames to the page cache, and zeros after them that mark the end of the log.
    */
   #writeStaged(): LogProblem | undefined {
     const staging = this.#staging;
@@ -380,7 +389,7 @@ export class Log implements LogView {
       for (const full of fullFiles) full.close();
       await this.#state.syncs.sync(file, bytes);
       if (fullFiles.length > 0) await this.disk.syncDirectory(this.directory);
-      // Each member is written out: a spread took a hundredth of the time of an instance that runs alone.
+      // The members are written out for speed: under light load, a spread here took 1% of the time of a process instance.
       const { firstPosition, epoch, cutPosition } = this.#meta;
       this.#meta = { flushedPosition: target, firstPosition, epoch, cutPosition };
       // Not synced: after a power failure the position may be a little too old, but never too new.
@@ -411,7 +420,7 @@ export class Log implements LogView {
     const limit = Math.min(position, this.#flushedPosition + 1);
     // The active segment stays, so one is found.
     const unneeded = this.#segments.findIndex((segment) => segment === this.#active || segment.lastPosition >= limit);
-    // A segment stays until the one behind it is durable: without both, the term of the last batch would be lost.
+    // A segment stays until the one after it is durable: without both, the term of the last batch would be lost.
     const count = Math.min(unneeded, this.#segments.length - 1 - this.#fullFiles.length);
     try {
       if (count > 0) {
@@ -444,7 +453,7 @@ export class Log implements LogView {
       if (isProblem(end)) return end;
       const flushedPosition = Math.min(this.#flushedPosition, position);
       this.#meta = { ...this.#meta, epoch: this.#meta.epoch + 1, cutPosition: position, flushedPosition };
-      // This record is the truncation: from now on a restart ignores the frames behind the
+      // This record is the truncation: from now on a restart ignores the frames after the
       // position.
       await this.#state.slots.writeBoth(encodeLogMeta(this.#meta));
       this.#flushedPosition = flushedPosition;
@@ -456,7 +465,7 @@ export class Log implements LogView {
   }
 
   /**
-   * Makes `segment` the active one again after a truncation, and deletes the segments behind it.
+   * Makes `segment` the active one again after a truncation, and deletes the segments after it.
    */
   async #continueAt(segment: Segment, deleted: readonly Segment[], position: number, end: BatchEnd): Promise<void> {
     if (deleted.length > 0) {

@@ -21,8 +21,7 @@ export const SEGMENT_BYTES_MIN = 8 * 1024;
 export const SEGMENT_BYTES_MAX = 2 ** 30;
 
 /**
- * Largest first segment of a new log, in bytes. A start should not wait until a large file is full
- * of zeros.
+ * Largest first segment of a new log, in bytes. Segment files are filled with zeros in advance, and a start should not wait long for that.
  */
 const FIRST_SEGMENT_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -45,8 +44,8 @@ export interface LogOptions {
   /** Default `background`. */
   readonly sync?: SyncMode;
   /**
-   * Whether all work of the thread waits for the syncs of this log anyway. The writer must then let the event loop turn
-   * between two syncs. Default: the thread has other work.
+   * Whether all work of the thread waits for the syncs of this log anyway. A sync may then block the thread, and the writer must let the
+   * event loop turn between two syncs. Default: the thread has other work.
    */
   readonly isOnlyPartition?: (() => boolean) | undefined;
 }

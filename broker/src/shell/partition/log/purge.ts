@@ -1,6 +1,7 @@
 /**
- * Removes all bytes of the batches before a position from the files of a log. A deletion leaves them in three places: in the segment
- * with that position, in spare files, and behind the last frame of segments whose files were used before.
+ * Removes all bytes of the batches before a position from the files of a log, so that erased data is really gone. An ordinary deletion
+ * leaves them in three places: in the segment file that contains that position, in spare files that wait to be reused, and after the last
+ * batch ("frame") of segments whose files were reused.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { DiskFile } from '../../platform/disk.ts';
@@ -16,12 +17,14 @@ const UNFINISHED_NAME = 'shortened.part';
 /** Bytes that are read and written before other work gets a turn: about 1 ms. */
 const PIECE_BYTES = 1024 * 1024;
 
-/** Whether the log is open, and was not truncated: only then the sealed segments are as they were. */
+/**
+ * Whether the log is still open and has not been truncated. Only then are the "sealed" segments, those from before the purge, unchanged.
+ */
 type IsCurrent = () => boolean;
 
 /**
  * Afterwards the log begins with the batch that has `position`, or later. That position must be durable. The log goes on
- * meanwhile. After a problem or a crash it has lost nothing behind the position, and the call can be repeated.
+ * meanwhile. After a problem or a crash it has lost nothing after the position, and the call can be repeated.
  */
 export async function purgeBefore(log: Log, position: number): Promise<LogProblem | undefined> {
   const { generation } = log;
@@ -45,7 +48,7 @@ export async function purgeBefore(log: Log, position: number): Promise<LogProble
   return isCurrent() ? undefined : refused('the log has changed meanwhile');
 }
 
-/** Overwrites what lies behind the last frame with zeros. */
+/** Overwrites what lies after the last frame with zeros. */
 async function clearEnd(log: Log, segment: Segment, isCurrent: IsCurrent): Promise<undefined> {
   const file = log.disk.open(`${log.directory}/${segment.name}`, 'write');
   try {

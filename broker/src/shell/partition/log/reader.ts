@@ -1,6 +1,6 @@
 /**
- * Reads a log from a position on while it grows. A reader sees only synced batches, and verifies
- * every frame again.
+ * Reads a log from a position on while it grows. A reader sees only synced batches, and verifies the checksums of each one's stored form
+ * (its "frame") again.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Disk, DiskFile } from '../../platform/disk.ts';

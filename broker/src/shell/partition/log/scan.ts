@@ -1,4 +1,9 @@
-/** Reads a whole log folder, finds the end of the log, and detects damage. It changes nothing. */
+/**
+ * Reads a whole log folder, finds the end of the log, and detects damage. It changes nothing.
+ *
+ * Segment files hold "frames", one per batch, and each frame repeats the checksum of the one before. The scan follows this chain until it
+ * breaks. A break after the flushed (synced) position is an unfinished write, and one before it is damage. An "epoch" counts truncations.
+ */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { TermStart } from '../../../core/raft/types.ts';
 import type { Disk, DiskFile } from '../../platform/disk.ts';
@@ -43,7 +48,7 @@ export interface LogScan {
   /** The newest flushed position that the meta record or a frame names. */
   readonly flushedPosition: number;
   /**
-   * An unfinished write behind the last valid frame; null when there is none. The next append
+   * An unfinished write after the last valid frame; null when there is none. The next append
    * overwrites it.
    */
   readonly torn: LogDamage | null;
@@ -214,7 +219,7 @@ async function walkSegment(context: ScanContext, segment: Segment, walk: Walk): 
 }
 
 /**
- * Searches the bytes behind the end of the chain for valid frames. Each names the flushed position
+ * Searches the bytes after the end of the chain for valid frames. Each names the flushed position
  * at the time of its writing, which may be newer than the one in the meta record. Frames of an
  * earlier epoch do not count, because a truncation has removed them.
  */
@@ -291,7 +296,7 @@ function isTruncated(epoch: number, firstPosition: number, meta: LogMeta): boole
   return epoch < meta.epoch && firstPosition > meta.cutPosition;
 }
 
-/** A segment that begins right behind the truncation is kept, because the log continues in it. */
+/** A segment that begins right after the truncation is kept, because the log continues in it. */
 function isSegmentTruncated(header: SegmentHeader, meta: LogMeta): boolean {
   return header.epoch < meta.epoch && header.firstPosition > meta.cutPosition + 1;
 }

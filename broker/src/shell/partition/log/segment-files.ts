@@ -1,6 +1,8 @@
 /**
  * Creates and deletes the segment files of a log. The next file is prepared in the background, and
  * the files of deleted segments become the next ones.
+ *
+ * Such a file, which is ready to become a segment, is a "spare". The "reserve" is disk space that the logs leave free for the stored state.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type Disk, type DiskFile, diskErrorCode, measureSpace } from '../../platform/disk.ts';
@@ -27,7 +29,7 @@ export class SegmentFiles {
   readonly #spares: string[] = [];
   /** Segments that have begun since the last call of {@link retire}. */
   #begun = 0;
-  /** The files of earlier segments are not used again. */
+  /** The files of segments below this number are not reused, because they may hold erased data. */
   #reusedFrom = 0;
   /** The last measurement. Without any, a write tells when the disk is full. */
   #freeBytes = Number.POSITIVE_INFINITY;
@@ -51,7 +53,7 @@ export class SegmentFiles {
     return this.#spares.length > 0 || this.#preparing !== undefined;
   }
 
-  /** What the last call of {@link freeBytes} has left out. */
+  /** The size of the reserve at the last call of {@link freeBytes}. */
   get reserveBytes(): number {
     return this.#reserveBytes;
   }
@@ -62,8 +64,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Returns the free bytes of the disk without the reserve; negative when the reserve is in use. If the disk does not
-   * tell, the last measurement stays: the log may still be written, and a failed write says the rest.
+   * Returns the free bytes of the disk without the reserve; negative when the reserve is in use. If the space cannot be measured, the last
+   * measurement stays: the log may still be written, and a failed write reveals a full disk.
    */
   freeBytes(): number {
     const space = measureSpace(this.#disk, this.#directory);
@@ -120,7 +122,7 @@ export class SegmentFiles {
     for (const name of names) {
       const spare = `${this.#directory}/${spareName(name)}`;
       this.#disk.rename(`${this.#directory}/${name}`, spare);
-      // A file that a crash leaves behind would be used again, with its old frames.
+      // Removed at once, not in the background: a spare that a crash left behind would be reused with its old contents.
       if ((segmentNumber(name) ?? 0) < this.#reusedFrom) this.#disk.remove(spare);
       else this.#keep(spare);
     }
@@ -130,8 +132,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Keeps a file for a segment if it has the right size. Old frames in it are as good as zeros: the salt of
-   * the next use tells the frames apart.
+   * Keeps a file as a spare if it has the right size. Its old batches need not be zeroed: each use of a file has a new random salt, which
+   * tells old batches from new ones.
    */
   #keep(path: string): void {
     if (this.#disk.fileSize(path) === this.#segmentBytes) this.#spares.push(path);

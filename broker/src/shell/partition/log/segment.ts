@@ -1,4 +1,7 @@
-/** Segment files: their names, their header blocks, and the index that the log keeps in memory. */
+/**
+ * The segment files of a log: their names, their header blocks, and the index that the log keeps in memory. After its header, a segment
+ * holds "frames", each of which stores one batch with checksums. The files of deleted segments are reused.
+ */
 import { crc32 } from 'node:zlib';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { Disk } from '../../platform/disk.ts';
@@ -11,7 +14,7 @@ export const SEGMENT_HEADER_BYTES = 4096;
 export const LOG_FORMAT = 1;
 /** Name of the prepared file that becomes the next segment. */
 export const SPARE_NAME = 'spare';
-/** The same for the file of a deleted segment: its number, and this ending. */
+/** A deleted segment's file that waits to be reused has its number and this ending. */
 const SPARE_ENDING = '.spare';
 
 const SEGMENT_MAGIC = 0x4753524d;
@@ -51,9 +54,9 @@ export interface Segment extends SegmentHeader {
   readonly name: string;
   /** `firstPosition - 1` when the segment is empty. */
   lastPosition: number;
-  /** Offset behind the last frame. */
+  /** Offset after the last frame. */
   endOffset: number;
-  /** Offset behind the last synced frame. Readers stop here. */
+  /** Offset after the last synced frame. Readers stop here. */
   flushedOffset: number;
   /**
    * A sparse index: the places of some frames in ascending order, beginning with the first frame.
@@ -112,7 +115,7 @@ export function addFrame(segment: Segment, place: FramePlace, frameBytes: number
   segment.lastPosition = lastPosition;
 }
 
-/** Removes the frames behind a position. `endOffset` is the end of the frame with that position. */
+/** Removes the frames after a position. `endOffset` is the end of the frame with that position. */
 export function cutSegment(segment: Segment, position: number, endOffset: number): void {
   segment.lastPosition = position;
   segment.endOffset = endOffset;

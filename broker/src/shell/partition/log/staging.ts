@@ -1,7 +1,4 @@
-/**
- * The write buffer of a log: it collects appended frames, so that one sync needs one write for all
- * of them.
- */
+/** The write buffer of a log: it collects appended frames (encoded batches), so that one sync needs one write for all of them. */
 
 /** Frames are written before the next sync when the buffer holds more bytes than this. */
 export const STAGED_BYTES_MAX = 1 << 20;
@@ -14,7 +11,7 @@ export class Staging {
   #buffer = Buffer.alloc(BUFFER_BYTES_MIN);
   #bytes = 0;
 
-  /** `tailBytes`: how many zero bytes can follow the last frame. */
+  /** `tailBytes`: how many zero bytes can follow the last frame. They mark the end of the log in the file. */
   constructor(tailBytes: number) {
     this.#tailBytes = tailBytes;
   }
@@ -45,7 +42,7 @@ export class Staging {
   }
 
   /**
-   * Returns the staged bytes and `zeroBytes` zeros behind them. The view is valid until the
+   * Returns the staged bytes and `zeroBytes` zeros after them. The view is valid until the
    * next {@link reserve}.
    */
   withZeros(zeroBytes: number): Buffer {

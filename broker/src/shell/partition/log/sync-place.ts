@@ -1,25 +1,25 @@
-/** Decides where a sync runs: on the thread of the log, or in the thread pool. */
+/** Decides where an fsync of the log runs: on the event loop's thread, which is cheaper and faster but blocks it, or in the thread pool. */
 import type { Clock } from '../../platform/clock.ts';
 import type { DiskFile } from '../../platform/disk.ts';
 import { turn } from '../../platform/event-loop.ts';
 
 /**
- * A longer sync must not block a thread that has other work, in milliseconds. While the thread is busy, those in the
- * background seem slow, too, because the thread hears of their end later.
+ * Syncs may block a thread that has other work only if they take at most so many milliseconds. While the thread is busy, background syncs
+ * seem slow too, because it learns of their end late.
  */
 const SHARED_MS_MAX = 0.5;
 /** The same for a thread whose work waits for the sync anyway. Only queries and health checks are held up. */
 const ALONE_MS_MAX = 10;
 /**
- * A larger batch counts as other work, in bytes. About as many commands come during its sync, and the thread can read
- * them meanwhile.
+ * The sync of a batch with more bytes never counts as the thread's only work. About as many new commands arrive during that sync, and the
+ * thread can read them meanwhile.
  */
 const ALONE_BYTES_MAX = 256 * 1024;
 /** So many syncs must be fast before one may block the thread. */
 const FAST_SYNCS_MIN = 16;
 /** Further fast syncs that are counted. They make up for single slow ones, which every disk has. */
 const FAST_SYNCS_MAX = 2 * FAST_SYNCS_MIN;
-/** A slow sync takes so many fast ones from the count. After one that takes so many times the limit, the count begins anew. */
+/** One slow sync cancels so many fast ones. A sync that takes more than so many times the limit resets the count. */
 const SLOW_SYNC_WEIGHT = 4;
 
 /**
@@ -68,7 +68,7 @@ export class SyncPlace {
   readonly #isOnlyPartition: () => boolean;
   readonly #whenShared = new FastSyncs(SHARED_MS_MAX);
   readonly #whenAlone = new FastSyncs(ALONE_MS_MAX);
-  /** No two syncs in one turn of the event loop block a shared thread, so that others get their turn. */
+  /** A sync has blocked the thread in this turn of the event loop. The next one must not, so that other work gets its turn. */
   #hasBlocked = false;
   #ended = 0;
   #totalMs = 0;

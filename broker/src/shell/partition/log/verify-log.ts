@@ -22,7 +22,7 @@ export interface LogReport {
   /** Files that no longer belong to the log. The next start removes them. */
   readonly leftovers: readonly string[];
   readonly flushedPosition: number;
-  /** Number of valid meta slots: 2, or 1 after a crash during a write. */
+  /** Valid copies of the log's meta record: 2, or 1 after a crash during a write. */
   readonly soundSlots: number;
   /** An incomplete write at the end, which is normal after a crash. */
   readonly torn: LogDamage | null;

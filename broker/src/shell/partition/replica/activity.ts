@@ -1,4 +1,7 @@
-/** What is under way in a partition. It reads every job in memory, so it is only for tests. */
+/**
+ * Reports the pending work of a partition, so that a test can wait until it is idle before it moves the clock. It reads every job in
+ * memory, so it is only for tests.
+ */
 import type { Engine } from '../../../core/engine/engine.ts';
 import { offeredJobs } from '../../../core/engine/jobs/limits/job-selection.ts';
 
@@ -6,7 +9,7 @@ import { offeredJobs } from '../../../core/engine/jobs/limits/job-selection.ts';
 export interface ActiveJob {
   readonly type: string;
   readonly tenantId: string;
-  /** Undefined: it waits for one. */
+  /** The worker that has the job. Undefined while the job waits for one. */
   readonly worker: string | undefined;
 }
 

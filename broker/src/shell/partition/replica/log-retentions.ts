@@ -6,7 +6,7 @@ import type { Log } from '../log/log.ts';
 
 /** One reader's claim on the log. It is not stored: whoever needs it adds it again after each start. */
 export interface LogRetention {
-  /** The reader needs every record behind this position. Asked before each deletion. */
+  /** The reader needs every record after this position. Asked before each deletion. */
   neededAfter(): number;
   /**
    * The retention keeps no more than the newest segments with so many bytes together, and breaks beyond. Default: no
@@ -54,7 +54,10 @@ export class LogRetentions {
     );
   }
 
-  /** Sentences, each after a full stop, on the readers that keep the log before a position. Empty if none needs an operator. */
+  /**
+   * Explains to operators which readers keep the log before a position. Each sentence begins with ". ", to be appended to a message. Empty
+   * if no reader needs an operator.
+   */
   explain(position: number, log: RetainedLog): string {
     const retentions = [...this.#retentions.values()].filter((retention) => releasedBy(retention, log) + 1 < position);
     return retentions.flatMap((retention) => (retention.explain?.(position) ?? []).map((sentence) => `. ${sentence}`)).join('');

@@ -52,7 +52,7 @@ export interface Builds {
 
 /** How this broker takes part in the replication of a partition. */
 export interface ReplicaOptions {
-  /** Number of a new replica; see `replica-id.ts`. An existing one keeps the number that it has. */
+  /** The Raft id for a new replica, made of the broker's node id and a number for its disk. An existing replica keeps its id. */
   readonly id: number;
   /**
    * The first members of the group, in the order in which they should lead. It counts only for a new
@@ -101,7 +101,7 @@ export interface OpenPartitionOptions {
   readonly timeZone: string;
   /** The identity of the cluster. A new partition begins with it. */
   readonly identity?: string | undefined;
-  /** A new partition begins behind this position, with this term. Default: at the start. */
+  /** A new partition begins after this position, with this term. Default: at the start. */
   readonly beginsAfter?: { readonly lastPosition: number; readonly lastTerm: number } | undefined;
   /** The feature levels that this build supports. Default: `LEVELS`. */
   readonly levels?: FeatureLevels | undefined;
@@ -138,12 +138,12 @@ export interface OpenPartitionOptions {
   send(partitionId: number, command: AnyCommand): void;
   /**
    * Returns the position up to which the exporters of this broker need no more records. The log
-   * behind it is kept. Default: no exporter needs any.
+   * after it is kept. Default: no exporter needs any.
    */
   readonly exportedPosition?: (() => number) | undefined;
   /** Returns sentences for operators: which exporters still need the log before a position, and how to release it. */
   readonly explainExporters?: ((position: number) => readonly string[]) | undefined;
-  /** Like {@link exportedPosition}, for the alerts to a chat. Their log never takes the room of new work. */
+  /** Like {@link exportedPosition}, for the exporters that post alerts to a chat. Their log is dropped before new work is refused. */
   readonly alertedPosition?: (() => number) | undefined;
   /** Undefined when only this broker has the partition. */
   readonly replica?: ReplicaOptions | undefined;
@@ -168,7 +168,7 @@ export interface OpenPartitionOptions {
   readonly failedRunKeepMs?: number | undefined;
   /** The leader calls it for each run that has ended as failed. */
   readonly runFailed?: (type: string, tenantId: string) => void;
-  /** Called by the leader when a job is put off, because a worker could not continue its journal. */
+  /** Called by the leader when a job is put off, because a worker's code did not match the job's recorded durable steps. */
   readonly noFittingWorker?: (type: string, tenantId: string) => void;
   /** How a leader reaches the other clusters of its fleet. Default: it does not. */
   readonly fleetLink?:
@@ -213,17 +213,17 @@ export type OpenedPartition =
        * are committed. The position is some seconds old; 0 while nothing is stored. Rejects when the store cannot be read.
        */
       storedState(): Promise<Snapshot<Uint8Array>>;
-      /** What a full disk keeps this replica from. */
+      /** Whether a full disk stops new commands, or even the replication. */
       diskState?(): DiskState;
       /** The deadlines of the jobs that were given out through a gateway, by job key. */
       leases(gateway: number): ReadonlyMap<number, number>;
       /** Resolves when the activations that are under way now have been answered. */
       activationsAnswered(): Promise<void>;
-      /** What the log adds up to, as far as this replica has applied it. */
+      /** The engine's state, as far as this replica has applied the log. */
       state(): State;
       /** Calls `read`, which reads the state, again until the rows that it needs are in memory. Rejects if the store cannot be read. */
       whenLoaded?<T>(read: () => T): Promise<T>;
-      /** What this partition adds to the report of its cluster. */
+      /** This partition's part of the status report that its cluster sends to the proxies of a fleet. */
       fleetReport?(details: ReportDetails): PartitionReport;
       /** The members of the group, as this replica knows them. */
       members(): Members;

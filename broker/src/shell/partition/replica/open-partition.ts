@@ -1,4 +1,7 @@
-/** Opens the replica of a partition on this broker. */
+/**
+ * Opens the replica of a partition on this broker: its Raft file (term, vote and members), its log and its state store. It starts the
+ * replica, and returns the interface that the rest of the broker uses.
+ */
 
 import { partitionReport } from '../../../core/engine/fleet/report.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -20,7 +23,7 @@ const ALONE: ReplicaOptions = {
   hasFailed: () => false,
   askForSnapshot: () => Promise.resolve({ problem: 'the partition has no other replica' }),
 };
-/** All first replicas begin with this empty state; see core/raft/README.md. */
+/** The origin is the snapshot after which a replica's log begins. All founding replicas of a group begin after the same empty state. */
 const FIRST_ORIGIN: Origin = { generation: 0, index: FIRST_POSITION - 1, term: 1 };
 
 /** Opens a partition; see {@link OpenPartitionOptions}. */
@@ -73,7 +76,7 @@ export async function openPartition(
   };
 }
 
-/** A replica without first members has nothing: the leader must send it a snapshot. */
+/** The Raft file of a new replica. One without `firstMembers` joins an existing group, and the leader must send it a snapshot. */
 function firstRecord({ id, firstMembers }: ReplicaOptions, { identity, beginsAfter }: OpenPartitionOptions): RaftRecord {
   const first = beginsAfter && { generation: 0, index: beginsAfter.lastPosition, term: beginsAfter.lastTerm };
   const origin = firstMembers.length === 0 ? { generation: 0, index: 0, term: 0 } : (first ?? FIRST_ORIGIN);

@@ -1,4 +1,4 @@
-/** What operators hear of a replica: whether it works, and why not. */
+/** The health of a replica, as its status and its log messages report it to operators: whether it works, and why not. */
 
 import type { State } from '../../../core/engine/state/state.ts';
 import type { DiskState } from '../../../core/membership/properties.ts';
@@ -167,7 +167,7 @@ export class ReplicaHealth {
 
   #health(failure: string | undefined): Pick<PartitionStatus, 'health' | 'reason'> {
     if (failure !== undefined) return { health: 'dead', reason: failure };
-    // A store that waits for space is a part of the full disk, which must not cut off the workers.
+    // While the disk is full, a store that waits for space is reported as just that full disk, which must not cut off the workers.
     if (this.#isStoreFailed || (this.#storeProblem !== '' && !this.disk.isFull))
       return { health: this.#isStoreFailed ? 'dead' : 'unhealthy', reason: this.#storeProblem };
     if (this.disk.isHanging) return { health: 'unhealthy', reason: DISK_HANGS_WARNING };

@@ -1,6 +1,7 @@
 /**
- * The state machine of a replica's life: it opens, follows, leads, hands over, steps down, installs a snapshot, fails and closes.
- * {@link transition} is the only way between states, and asserts the invariants between Raft, the log and the store.
+ * The state machine of a replica's life: it opens, follows, leads, hands over, steps down, installs a snapshot, fails and closes. The
+ * "store" is the copy of the partition's data on disk. {@link transition} is the only way between states, and asserts the invariants
+ * between Raft, the log and the store.
  */
 
 /**
@@ -28,7 +29,7 @@ export interface ReplicaFacts {
   readonly processedPosition: number;
   /** The same for the store. */
   readonly storedPosition: number;
-  /** A restart needs the log behind this position. */
+  /** A restart needs the log after this position. */
   readonly durablePosition: number;
   readonly firstLogPosition: number;
 }

@@ -1,4 +1,7 @@
-/** The role and the positions of a replica, as its broker reports them. */
+/**
+ * Builds the status of a replica that its broker reports to operators: role, health and log positions. The "pin" is the build that may
+ * answer commands before their events are committed, which matters in a rolling upgrade.
+ */
 import type { State } from '../../../core/engine/state/state.ts';
 import { membersOf } from '../../../core/raft/configuration.ts';
 import type { Leader } from './leader/leader.ts';

@@ -174,7 +174,7 @@ export class Replica implements Partition, CommittedLog {
     return this.consensus.committedPosition;
   }
 
-  /** What the log adds up to, as far as this replica has applied it. */
+  /** The engine's state, as far as this replica has applied the log. */
   get state(): State {
     return this.#contents.machine.engine.state;
   }
@@ -332,12 +332,13 @@ export class Replica implements Partition, CommittedLog {
   #applyInTurn(entries: readonly Entry[]): void {
     const last = entries.at(-1)?.last ?? this.committedPosition;
     this.#contents.inTurn(async () => {
-      // A wake-up from before the lead began must not store the state of the leader.
+      // A call without entries only asks to store the state. If this replica has begun to lead since, that state may be uncommitted.
       if (entries.length === 0 && (this.#loop !== undefined || this.#state.kind === 'steppingDown')) return;
       await this.#contents.apply(entries, (entry) => {
         if (entry.kind === 'change') this.consensus.applyChange(entry);
       });
-      // Also while a step is incomplete: the state has nothing of it, and its rest may need the space that storing frees.
+      // Also while only a part of one command's events has arrived: none of them is applied yet, and the rest may need the disk space that
+      // storing frees.
       const mustPause = this.#stateCommitted(this.#contents.machine.processedPosition);
       this.consensus.applied(last);
       this.#leadIfDue();

@@ -1,6 +1,6 @@
 /**
- * Memory for the encoded rows of a batch. The next batch uses it again. With new buffers for each batch, V8 would
- * collect garbage in the whole heap every few seconds while many rows come.
+ * An arena for the encoded rows of one write batch of the state store. The next batch uses it again. With new buffers for each batch, V8
+ * would collect garbage in the whole heap every few seconds while many rows come.
  */
 
 /** Bytes that are allocated together. A longer piece has memory of its own, which is not used again. */

@@ -1,4 +1,4 @@
-/** The binary form of rows on their way from one store to another: keys and values with their lengths. */
+/** The binary form in which the rows of a state store are copied to another one, as for a snapshot: keys and values with their lengths. */
 
 /** A row as the store has it. */
 export interface CopiedRow {

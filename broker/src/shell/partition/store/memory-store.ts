@@ -22,7 +22,7 @@ import {
   type TableScan,
 } from './state-store.ts';
 
-/** The position in a copy. No row has an empty key. */
+/** In a copy of the store, the log position is sent under this key. No row has an empty key. */
 const POSITION_KEY = Buffer.alloc(0);
 
 /** The content of a memory store. A simulated restart hands it to the next store. */

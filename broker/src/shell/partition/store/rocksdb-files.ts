@@ -44,7 +44,7 @@ export class RocksFiles implements StoreFiles {
         if (/\.(sst|log)$/.test(name)) blocks += statSync(join(this.#directory, name), { throwIfNoEntry: false })?.blocks ?? 0;
       return Math.max(0, blocks * BLOCK_BYTES - this.#tableBytes);
     } catch {
-      // Then the whole claim of the store stands, which is the safe side.
+      // With 0, the caller assumes that a compaction has yet to take all the space that it needs, which is the safe side.
       return 0;
     }
   }

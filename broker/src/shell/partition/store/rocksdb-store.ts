@@ -1,4 +1,7 @@
-/** The state store of real brokers, on RocksDB. */
+/**
+ * The state store on RocksDB: the copy of a partition's state on disk, written in atomic batches that each carry their log position. A meta
+ * table holds that position, the format, and the "forms": the lists of member names that encoded rows omit.
+ */
 
 import type RocksDB from 'rocksdb-native';
 import type { WriteBatch } from 'rocksdb-native';
@@ -31,8 +34,8 @@ import {
 } from './state-store.ts';
 
 /**
- * Rows encoded before other work gets a turn: about 10 ms. The partition works half as long in its turn, so the store keeps
- * up with what it creates. The batch stays atomic.
+ * Rows encoded before other work gets a turn: about 10 ms. The partition's own time slices are half as long, so the store keeps up with the
+ * rows that it creates. The batch stays atomic.
  */
 const ROWS_PER_TURN = 2_048;
 /**
@@ -42,9 +45,9 @@ const ROWS_PER_READ = 1000;
 /** The same where a row may have megabytes. */
 const LARGE_ROWS_PER_READ = 64;
 /**
- * Format of keys and rows. A store with a higher format is refused. Since format 2, rows may omit
- * the names of their members. Since format 3, process instances that wait are pages. Format 4
- * has further tables, and format 5 packed values. A new format is appended with its first feature level, and is written only from then on.
+ * Format of keys and rows. A store with a higher format is refused. Since format 2, rows may omit the names of their members. Since format
+ * 3, all rows of a waiting process instance are stored as one. Format 4 has further tables, and format 5 packed values. A new format is
+ * appended with its first feature level, and is written only from then on.
  */
 export const STORE_FORMATS: readonly StoreFormat[] = [
   { level: FIRST_LEVEL, format: 4 },
@@ -236,7 +239,7 @@ class RocksStore implements StateStore {
 
   readRange({ table, after, before, max }: RowRange): Promise<readonly KeyedRow[] | StoreProblem> {
     return this.#reading(async () => {
-      // No text lies between a text and the same text with this character behind it.
+      // The smallest key above `after` is `after` plus a NUL character.
       const range = { gte: encodeRowKey(table, `${after}\0`), lt: encodeRowKey(table, before) };
       const found: KeyedRow[] = [];
       for await (const { key, value } of this.#database.iterator(range, { capacity: Math.min(max, ROWS_PER_READ), limit: max }))
@@ -291,7 +294,7 @@ class RocksStore implements StateStore {
     return unpackValues(table, this.#codec.decode(bytes));
   }
 
-  /** It does not wait its turn: commits go on. */
+  /** The compaction bypasses the queue of operations, so commits go on meanwhile. */
   async #compact(): Promise<StoreProblem | undefined> {
     try {
       await this.#database.compact({ bottommostLevelCompaction: ALL_LEVELS });
@@ -305,7 +308,7 @@ class RocksStore implements StateStore {
 
   /** Reads tables as they are now, until the reader or the database is closed. */
   #rowsNow(firstTable: number, lastTable: number): RowReader {
-    // An iterator alone begins in a thread, after writes that came later.
+    // An iterator without a snapshot would start later, in a background thread, and could see later writes.
     const snapshot = this.#database.snapshot();
     const stream = snapshot.iterator({ gte: tableStart(firstTable), lt: tableStart(lastTable + 1) }, { capacity: LARGE_ROWS_PER_READ });
     const rows = stream[Symbol.asyncIterator]();
@@ -395,8 +398,8 @@ class RocksStore implements StateStore {
   }
 
   /**
-   * The database would wait for its readers, and an exporter that is paused never ends. Closing a database that cannot
-   * write may fail again. Its files are valid nevertheless.
+   * Closes the open readers too: the database would wait for them, and that of a paused exporter never ends. Closing a database that cannot
+   * write may fail again, but its files are valid nevertheless.
    */
   async #closeDatabase(): Promise<void> {
     await Promise.allSettled([...[...this.#readers].map((reader) => reader.close()), this.#database.close()]);
@@ -447,9 +450,7 @@ function capacityFor(count: number): number {
   return Math.max(32, count + 8);
 }
 
-/**
- * Returns the smallest key of a table. For the number behind the last table, it is behind all keys.
- */
+/** Returns the smallest key of a table. For the number after the last table, it sorts after all keys. */
 function tableStart(table: number): Buffer {
   return table > META_TABLE ? Buffer.from([0xff, 0xff, 0xff]) : uint16(table);
 }

@@ -4,7 +4,7 @@ import { POSITION_NAME } from './rocksdb-store.ts';
 import { encodeRowKey, META_TABLE } from './row-key.ts';
 
 const ALL_KEYS = { gte: Buffer.from([0]), lt: Buffer.from([0xff, 0xff, 0xff]) };
-/** Rows may have megabytes. */
+/** Few rows are read at once, because one may have megabytes. */
 const ROWS_PER_READ = 64;
 
 export async function verifyRocksStore(directory: string): Promise<{ readonly rows: number; readonly position: number } | Problem> {

@@ -1,4 +1,4 @@
-/** The binary form of rows. It is msgpack, with or without the names of the members. */
+/** The binary form of the rows in a partition's state store. It is msgpack, with or without the names of the members. */
 import { Packr, RESET_BUFFER_MODE } from 'msgpackr';
 import type { Allocate } from './row-key.ts';
 import type { Row } from './state-store.ts';

@@ -1,7 +1,7 @@
-/** The binary form of row keys. The bytes sort by table and key. */
+/** The binary form of the keys in a partition's state store. The bytes sort by table, and then by key. */
 import { type RowKey, TABLE_MAX } from './state-store.ts';
 
-/** The table for the store's own values. It is behind all others. */
+/** The table for the store's own values. It sorts after all others. */
 export const META_TABLE = 0xffff;
 
 const UINT32_RANGE = 2 ** 32;

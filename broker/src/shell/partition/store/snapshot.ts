@@ -1,12 +1,11 @@
 /** A consistent state of a partition at a position, in whatever form its reader needs. */
 
 /**
- * The state as it was at one position of the log. The partition goes on while it is read. Three things have this form:
- * the rows of the store (`StateStore.copy`), the state as events (`ExportSource.snapshot`), and the SQLite history
- * (`historySnapshot`).
+ * The state as it was at one position of the log. The partition goes on while it is read. Three things have this form: the rows of the
+ * store (`StateStore.copy`), the state as events (`ExportSource.snapshot`), and the SQLite database for queries (`historySnapshot`).
  */
 export interface Snapshot<Chunk> {
-  /** Whoever has read all chunks continues with the log behind this position. */
+  /** Whoever has read all chunks continues with the log after this position. */
   readonly position: number;
   /** Can be read once. Rejects if the source fails or is closed, so a part never looks like the whole. */
   readonly chunks: AsyncIterable<Chunk>;

@@ -22,7 +22,7 @@ export const TABLE_MAX = 0xfffe;
 export interface StateBatch {
   /**
    * The rows contain the effects of all commands up to this log position. A restart replays the log
-   * behind it. It never decreases.
+   * after it. It never decreases.
    */
   readonly position: number;
   /**
@@ -52,7 +52,7 @@ export interface RowAddress {
   readonly key: RowKey;
 }
 
-/** A part of a table with text as keys: behind `after` and before `before`, at most `max` rows. */
+/** A part of a table with text as keys: between `after` and `before`, both excluded, at most `max` rows. */
 export interface RowRange {
   readonly table: number;
   readonly after: string;
@@ -86,7 +86,7 @@ export interface StateStore {
   readonly committedPosition: number;
   /**
    * The position that survives a power failure. Only {@link flush} moves it. The log may be deleted
-   * up to here and no further, because a store that lost its newest batches needs the log behind
+   * up to here and no further, because a store that lost its newest batches needs the log after
    * this position.
    */
   readonly durablePosition: number;

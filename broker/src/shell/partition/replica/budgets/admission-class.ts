@@ -2,8 +2,9 @@
  * Sorts commands into the classes that a broker refuses one after the other when memory or disk space runs short: first new work
  * (`start`), then additions to accepted work (`add`), and never the end of work (`finish`).
  *
- * `progress` is a fourth class. Output and messages can outlast their jobs, so if steps had the same limit, one talkative job type could
- * stop all others for good. The test "output that fills the disk" in test/simulation/budgets/floods.test.ts shows that.
+ * `progress` is a fourth class. It covers the durable steps of handlers. The output that handlers emit, and messages, can outlast their
+ * jobs. If steps had the same limit as those, one job type with much output could stop all others for good. The test "output that fills the
+ * disk" in test/simulation/budgets/floods.test.ts shows that.
  */
 import { nameOfSchedule } from '../../../../core/engine/state/schedules.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
@@ -66,7 +67,10 @@ export function admissionClassOf(command: AnyCommand, state: State, { exempt = f
   return found === 'finish' && !isJobOutcome && hasPayload(command) ? 'progress' : found;
 }
 
-/** Returns the share of the disk's reserves that a command may use up. Ends of work and watches need no limit unless they have a payload. */
+/**
+ * Returns the share of the disk's reserves that a command may use up. Commands that end work, or only watch an instance, need no limit
+ * unless they have a payload.
+ */
 export function diskShareOf(command: AnyCommand, admissionClass: AdmissionClass): number {
   return (admissionClass === 'finish' || isWatch(command)) && !hasPayload(command) ? UNLIMITED : CLASS_LIMITS[admissionClass].disk;
 }

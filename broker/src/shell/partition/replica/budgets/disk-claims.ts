@@ -16,7 +16,9 @@ const COMPACTION_BYTES_MAX = 1600 * MIB;
 const TABLE_FILE_BYTES = 64 * MIB;
 /** Records that the store lacks will be in one of its files, and in the copy of that. */
 const STORED_COPIES = 2;
-/** The most that is claimed for a history that lags. While it writes more, the log behind it is deleted. */
+/**
+ * The most that is claimed for a history (the database for queries) that lags. While it writes more, the log that it has read is deleted.
+ */
 const HISTORY_BYTES_MAX = 128 * MIB;
 
 /** What a replica has on the disk. */
@@ -75,7 +77,7 @@ export class DiskClaims {
   }
 }
 
-/** The size of the log behind a position, as exactly as the indexes of its segments tell. */
+/** The size of the log after a position, as exactly as the indexes of its segments tell. */
 function bytesBehind(log: DiskUser['log'], position: number): number {
   let bytes = 0;
   for (let next = Math.max(position + 1, log.firstPosition); next <= log.lastPosition;) {

@@ -1,6 +1,8 @@
 /**
  * Reports the size of one replica's state to the memory budget of the process. Estimating the size of rows ("weighing") takes time, so
  * it happens in steps. The account also limits how much the state may grow before the store writes and rows can be paged out.
+ *
+ * The store is the state's copy on disk. A row that is "paged out" is only there, and a "page" has all rows of one process instance.
  */
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
@@ -90,7 +92,7 @@ export class MemoryAccount {
 
   /** Weighs the changed rows if the state has grown by a step. `appendedBytes`: all bytes that the log has taken since it was opened. */
   logGrown(appendedBytes: number): void {
-    // Large work ends with small records, and new work must not be refused for it until the next batch of the store.
+    // Small records can free much memory. Report that now, or new work would be refused until the next batch of the store.
     if (this.#freedBytes >= this.stepBytes) this.report();
     const grownBytes = appendedBytes + this.#payloadBytes;
     if (grownBytes - this.#weighedAtBytes < this.stepBytes) return;

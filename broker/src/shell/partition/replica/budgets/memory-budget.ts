@@ -23,7 +23,9 @@ const PAGEABLE_SHARE = { ofRest: 1 / 8, min: 1 / 32 };
 const LOW_WATERMARK = 3 / 4;
 /** Above this share of the budget, workers get no jobs that are paged out. It leaves room for the commands of the jobs that run. */
 const JOBS_HELD_FROM = 1.25;
-/** Running jobs may take this share even if indexes fill the budget, because only the end of work frees those. */
+/**
+ * Running jobs may take this share even if the indexes of paged-out rows fill the budget, because only finished work frees those indexes.
+ */
 const RUNNING_SHARE = 1 / 4;
 /** Memory that one activation may need: it loads up to 4 MiB of jobs, and the response is copied several times. */
 const ACTIVATION_BYTES = 32 * MIB;

@@ -1,6 +1,6 @@
 /**
- * Gives the space of deleted and replaced rows back to the disk. RocksDB does that only in the course of further writes, and a broker that
- * is idle or full has none.
+ * Decides when to compact a replica's state store, which gives the space of deleted and replaced rows back to the disk. RocksDB does that
+ * by itself only in the course of further writes, and a broker that is idle or full has none.
  */
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { StateStore } from '../../store/state-store.ts';
@@ -45,8 +45,8 @@ export class StoreShrinker {
   }
 
   /**
-   * Compacts the store in the background if that pays. Call it after a batch; `isIdle`: that had no changes.
-   * Resolves when the next batch may be written.
+   * Compacts the store in the background if that pays. Call it after a batch; `isIdle`: that batch had no changes. Resolves when the next
+   * batch may be written.
    */
   async look(isIdle: boolean): Promise<void> {
     const { isFull, freeBytes, reserveBytes } = this.#disk;
@@ -84,7 +84,7 @@ export class StoreShrinker {
     return this.#store.files?.tableBytes ?? 0;
   }
 
-  /** After a problem, the next look tries again for the deleted rows. A store that cannot write is reported with the next batch. */
+  /** After a problem, the next call of {@link look} tries again. A store that cannot write is reported with the next batch. */
   #compact(deletedBytes: number): Promise<void> {
     this.#running ??= this.#store.purge().then((problem) => {
       if (problem === undefined) this.#compacted = { deletedBytes, tableBytes: this.#tableBytes };

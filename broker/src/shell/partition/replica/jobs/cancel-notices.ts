@@ -1,4 +1,7 @@
-/** Passes on which activated jobs of a partition were canceled. Jobs that are canceled in one turn share a notice. */
+/**
+ * Tells listeners which jobs of a partition were canceled while a worker had them, so that the workers can stop. Jobs that are canceled in
+ * one task of the event loop share a notice.
+ */
 import type { Cancel } from '../../../platform/timers.ts';
 import type { CanceledJob, CanceledJobsListener } from '../partition.ts';
 

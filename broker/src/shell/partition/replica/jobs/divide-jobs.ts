@@ -9,7 +9,7 @@ export interface Candidate<Waiter> {
   readonly slots: number;
   /** Most jobs for it; at least 1. */
   readonly room: number;
-  /** With equal loads, the lowest turn is first, and then the lowest rank. */
+  /** Tie-breakers for equal loads: the lower `turn` (when it was last served) is first, and then the lower `rank`. */
   readonly turn: number;
   readonly rank: number;
 }

@@ -2,6 +2,8 @@
  * Activates jobs for the workers that wait for them. A worker opens a subscription (a "waiter"), and grants one credit for each job that it
  * wants. When jobs are available, the dispatch divides them among the least loaded waiters, submits an activation command for each, and
  * delivers the jobs in the answer. A worker that finds no job costs nothing until there is one.
+ *
+ * Job types and queues can have concurrency and rate limits. A job then needs a "permit" from its limit's "bucket" to be activated.
  */
 import type { ContestedBucket } from '../../../../core/engine/state/job-lanes.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
@@ -16,11 +18,11 @@ import { LeaseHolders } from './lease-holders.ts';
 import { QueueTurns } from './queue-turns.ts';
 import { type Waiter, WaiterGroup } from './waiter-group.ts';
 
-/** How long a worker's share of jobs is kept while its pool of credits is expected to ask for more, in milliseconds. */
+/** How long a worker's share of the jobs is kept for it while it has no credits but is expected to grant more, in milliseconds. */
 export const NEXT_REQUEST_MS = 250;
 /** Pause before the next try after a refused activation, in milliseconds. */
 const RETRY_PAUSE_MS = 200;
-/** How long a poll that does not wait for jobs waits for the permits of a limit that it has asked for, in milliseconds. */
+/** How long a poll that would return at once still waits for permits that the partition has requested, in milliseconds. */
 const PERMIT_WAIT_MS = 250;
 /** Job types for which the tenant that was served last is remembered. */
 const LAST_TENANTS_MAX = 10_000;
@@ -46,8 +48,8 @@ export interface JobDispatchParts {
 }
 
 /**
- * The jobs of one activation. `truncated`: more jobs wait, but did not fit. `unfitCount`: jobs skipped because the worker cannot replay
- * them.
+ * The jobs of one activation. `truncated`: more jobs wait, but did not fit. `unfitCount`: jobs skipped because the worker's SDK is too old
+ * to replay their durable steps.
  */
 interface JobBatch {
   readonly jobs: readonly ActivatedJob[];
@@ -66,7 +68,7 @@ export class JobDispatch {
   readonly #reserved = new TransientMap<string, number>();
   /** Activations that are not answered yet, by their commands. */
   readonly #underWay = new TransientMap<AnyCommand, Promise<void>>();
-  /** By job type, the tenant that a worker of several tenants got a job of last. The next one has the first turn. */
+  /** By job type, the tenant that a worker of several tenants got a job of last. The tenant after it is asked first. */
   readonly #lastTenants = new Map<string, string>();
   readonly #turns = new QueueTurns((type) => this.available(type));
 
@@ -204,7 +206,7 @@ export class JobDispatch {
     this.#underWay.set(command, answered);
   }
 
-  /** The tenants of a waiter, beginning behind the one that was served last. */
+  /** The tenants of a waiter, beginning after the one that was served last. */
   #inTurn({ tenantIds, subscription }: Waiter): readonly string[] {
     if (tenantIds.length === 1) return tenantIds;
     const first = tenantIds.indexOf(this.#lastTenants.get(subscription.type) ?? '') + 1;
@@ -246,7 +248,7 @@ export class JobDispatch {
       this.#parts.timers.schedule(PERMIT_WAIT_MS, () => waiter.requested === 0 && endProbes(waiter, false));
     else endProbes(waiter, delivered);
     if (waiter.requested === 0) for (const resolve of waiter.idle.splice(0)) resolve();
-    // Without jobs, another one may have come meanwhile, or wait behind one that was too large for a message.
+    // Serve again even after an empty activation: a job may have come meanwhile, or wait behind one that was too large for a message.
     if (delivered || waiter.isClosed || batch?.jobs.length === 0) this.available(type);
     else if (answer.kind === 'exhausted') this.#parts.timers.schedule(RETRY_PAUSE_MS, () => this.available(type));
   }

@@ -9,7 +9,7 @@ import type { JobRow } from '../../../../core/engine/state/jobs.ts';
 import type { Table } from '../../../../core/engine/state/table.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 
-/** After so many new entries, the forecast learns anew. That limits what it remembers. */
+/** After so many new entries, the forecast forgets everything and learns anew, which bounds its memory. */
 const ENTRIES_MAX = 10_000;
 /**
  * A job type stays expected until this many commands in a row have created none. At a parallel join, only the last branch creates the job.
@@ -77,8 +77,8 @@ export class JobForecast {
   }
 
   /**
-   * To be read before the command is processed. Undefined: the command creates no job, or is about a run in a queue. An early
-   * activation would take the permits of that queue out of turn.
+   * To be read before the command is processed. Undefined: the command creates no job, or concerns a job in a named queue. The job types in
+   * a queue share its limit, and an early activation would jump their order.
    */
   originOf({ valueType, key, value, intent }: AnyCommand): JobOrigin | undefined {
     if (valueType === 'PROCESS_INSTANCE_CREATION' && value.enqueued.queue === '')

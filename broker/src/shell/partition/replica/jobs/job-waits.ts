@@ -1,11 +1,11 @@
-/** Counts how long jobs have waited from their creation until they went to a worker. */
+/** The histogram, for metrics, of how long jobs have waited from their creation until they went to a worker. */
 import { JOURNAL_HEADER } from '../../../../core/engine/jobs/job-headers.ts';
 import { LabelSets, labelText } from '../../../platform/label-text.ts';
 import type { ActivatedJob } from '../partition.ts';
 
-/** Upper bounds of the buckets, in milliseconds. Ages are up to 10 ms too high, so a lower bound would say nothing. */
+/** Upper bounds of the buckets, in milliseconds. Ages are estimated and can be 10 ms too high, so smaller buckets would mean nothing. */
 export const WAIT_BOUNDS_MS = [25, 50, 100, 250, 500, 1_000, 2_500, 10_000, 30_000, 120_000, 600_000] as const;
-/** The name for the types beyond the limit of labels, which are counted together: no job has an empty type. */
+/** The number of metric labels is limited. Further types are counted together under this name, which no job type has. */
 const OTHER_TYPES = '';
 
 /** The waits of one job type. */
@@ -24,7 +24,10 @@ export class JobWaits {
     return this.#byType;
   }
 
-  /** Counts jobs of one type. Those that have failed, were delayed or have steps are left out: their age includes more than the wait. */
+  /**
+   * Counts jobs of one type. Those that have failed, were delayed or have durable steps are left out: their age includes more than the
+   * wait.
+   */
   add(type: string, jobs: readonly ActivatedJob[], times: { ageMs(key: number): number }): void {
     const [first] = jobs;
     if (first === undefined) return;

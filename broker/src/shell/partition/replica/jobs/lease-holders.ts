@@ -1,6 +1,6 @@
 /**
- * Counts the leases of each worker name in all replicas of a broker. Followers count too, so a broker also knows what a worker
- * holds of partitions that it does not lead, through whichever gateway.
+ * Counts the leases of each worker name in all replicas of a broker. New jobs go to the worker with the fewest. Followers count too, so a
+ * broker also knows what a worker holds of partitions that it does not lead, through whichever gateway.
  */
 import type { JobRow } from '../../../../core/engine/state/jobs.ts';
 import type { Table } from '../../../../core/engine/state/table.ts';
@@ -17,12 +17,12 @@ const KEPT_CHARACTERS_MIN = 100_000;
 export interface LeaseHolder extends WorkerLoad {
   /** Open subscriptions. */
   waiters: number;
-  /** Its last job has failed, timed out, or was given or handed back. */
+  /** Its last job has failed or timed out, or the worker has returned it unfinished. */
   isFailing: boolean;
 }
 
 export class LeaseHolders {
-  /** The turn of the worker that was served last. */
+  /** Counts activations. Each worker remembers the count at its last one (`turn`), so that equally loaded workers take turns. */
   lastTurn = 0;
   readonly #holders = new Map<string, LeaseHolder>();
   #characters = 0;

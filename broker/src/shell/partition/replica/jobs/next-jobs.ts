@@ -4,7 +4,7 @@ import type { State } from '../../../../core/engine/state/state.ts';
 import type { JobRun } from '../partition.ts';
 import type { KeyTimes } from './key-times.ts';
 
-/** Jobs whose age is looked up. Those behind them count as being like the last one. */
+/** Jobs whose age is looked up. Those after them count as being like the last one. */
 const DESCRIBED_JOBS_MAX = 128;
 
 /** What is asked of a queue. `taken`: so many of its first jobs go to activations that are under way. */
@@ -17,7 +17,8 @@ interface QueueFront {
 /** Returns the waiting jobs in the order of activation, grouped by equal priority and age. Undefined if a limit decides that order. */
 export function nextJobs(state: State, times: KeyTimes, { tenantId, type, taken }: QueueFront): readonly JobRun[] | undefined {
   const { lanes } = state.jobs;
-  // Under a limit or in a queue, keys take turns, and a partition borrows permits only when it is asked for jobs.
+  // Under a concurrency or rate limit, or in a named queue, jobs are not served by age, and the partition requests its share of the limit
+  // only when it is asked for jobs.
   if (state.jobLimits.get(type) !== undefined || (lanes.isUsed && lanes.turnsOf(tenantId, type).some(({ queue }) => queue !== '')))
     return undefined;
   const count = offeredJobs(state, tenantId, type) - taken;

@@ -12,7 +12,7 @@ export class QueueTurns {
   readonly #serve: (type: string) => void;
   /** By bucket, the permits that unanswered activations will take. */
   readonly #claimed = new TransientMap<string, number>();
-  /** Job types that have left permits to such an activation. */
+  /** Job types that got fewer jobs than they could, because an unanswered activation had claimed the permits. */
   readonly #heldBack = new Set<string>();
   #isServingAhead = false;
 
@@ -22,8 +22,8 @@ export class QueueTurns {
   }
 
   /**
-   * Serves the types with an earlier turn, and returns how many of the `waiting` jobs are left for this one.
-   * `reserved`: what its own activations will take, which `waiting` already lacks.
+   * Serves the types with an earlier turn, and returns how many of the `waiting` jobs are left for this one. `reserved`: the jobs that its
+   * own unanswered activations will take, which are already subtracted from `waiting`.
    */
   share(type: string, buckets: readonly ContestedBucket[], waiting: number, reserved: number): number {
     if (this.#left(buckets, waiting, reserved) > 0 && !this.#isServingAhead) {

@@ -29,8 +29,8 @@ export interface Waiter {
   /** Jobs that unanswered activation commands ask for. */
   requested: number;
   /**
-   * Whether its credits come from an idle worker's pool, which may offer a partition as little as one and asks for more once that is used.
-   * So the worker's share of a burst is kept for it briefly, although it has no credits.
+   * Whether its credits are a standing offer of an idle worker. Such a worker may offer a partition as little as one credit, and grants
+   * more once that is used. So its share of a burst is kept for it briefly, even while it has no credits.
    */
   isStanding: boolean;
   /** Cancels the timer that ends {@link isStanding}. */
@@ -49,7 +49,7 @@ export class WaiterGroup {
   readonly name: string;
   /** Open waiters. */
   size = 0;
-  /** Those that may have room. So full workers cost nothing. */
+  /** The waiters that may have credits. Only these are looked at, so full workers cost nothing. */
   readonly ready = new Set<Waiter>();
   /**
    * Jobs that an activation has skipped, because its worker is too old to replay their steps. The next division gives them to newer

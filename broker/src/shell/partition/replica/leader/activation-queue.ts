@@ -1,13 +1,14 @@
 /**
- * Lets only a few activations read jobs from the disk at a time. Their sizes are unknown until then, so workers that return
- * together would otherwise bring a whole backlog into memory before the budget has seen any of it.
+ * Lets only a few activations (commands that give jobs to a worker) read paged-out jobs from the disk at a time. Their sizes are unknown
+ * until then, so workers that return together would otherwise bring a whole backlog into memory before the memory budget has seen any of
+ * it.
  */
 import type { MemoryBudget } from '../budgets/memory-budget.ts';
 import type { Answer } from '../partition.ts';
 
 export class ActivationQueue {
   readonly #budget: Pick<MemoryBudget, 'activationsMax'>;
-  /** Each one holds credits of a worker, which limit their number. */
+  /** The queue needs no limit: each activation stands for free capacity of a worker, which bounds their number. */
   readonly #waiting: (() => void)[] = [];
   #running = 0;
 

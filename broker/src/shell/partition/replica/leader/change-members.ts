@@ -1,4 +1,4 @@
-/** Changes the members of a group through its leader. */
+/** Changes the members of a partition's Raft group through its leader. */
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import type { ConfigChange } from '../../../../core/raft/configuration.ts';
 import type { Refusal } from '../../../../core/raft/types.ts';
@@ -18,9 +18,8 @@ interface GroupLeader {
 }
 
 /**
- * Adds, promotes or removes one replica, or sets the identity. Resolves when the change is in force, or with the
- * reason why it is not, or may not be. Several changes follow each other, so no joint configuration is
- * needed (Raft thesis 4.1).
+ * Adds, promotes or removes one replica, or records the identity of the cluster. Resolves when the change is in force, or with the reason
+ * why it is not, or may not be. Several changes follow each other, so no joint configuration is needed (Raft thesis 4.1).
  */
 export async function changeMembers(
   { consensus, loop, timers, isLeading }: GroupLeader,
@@ -29,7 +28,7 @@ export async function changeMembers(
   const before = consensus.members.index;
   const refusal = await new Promise<Refusal | null>((resolve) =>
     loop.appendBetween(() => {
-      // Whoever asked has looked at the members before this turn came.
+      // The caller chose the change from the members that it saw. If they have changed since, the change may be wrong.
       const refused: Refusal | null =
         consensus.members.index === before
           ? consensus.proposeChange(change)

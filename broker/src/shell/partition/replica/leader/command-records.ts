@@ -2,7 +2,10 @@
 import { type AnyCommand, type AnyRecord, RANDOM_BYTES, withCaller } from '../../../../core/protocol/record.ts';
 import type { Random } from '../../../platform/random.ts';
 
-/** Makes the records of commands. All commands of a batch have the same time stamp and random bytes. */
+/**
+ * Makes the records of commands. Each carries a time stamp and random bytes, the same for a whole batch, so that the engine gets the same
+ * result whenever it processes the command.
+ */
 export class CommandRecords {
   readonly #random: Random;
   #timestampMs = 0;

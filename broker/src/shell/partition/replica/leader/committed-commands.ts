@@ -34,12 +34,12 @@ const UNMEASURED_COMMANDS = 2;
 /** A model with more bytes takes a tenth of a second or more to deploy. */
 const LARGE_MODEL_BYTES = 100 * 1024;
 
-/** The stages of the loop that hear of a processed command. */
+/** The stages of the leader's loop that get the results of a processed command. */
 interface LaterStages {
   /** Checked after each wait, because the loop may have stopped meanwhile. */
   readonly phase: LoopPhase;
   readonly due: DueCommands;
-  /** Gets events, rejections, and commands that did not fit into the step of another one. */
+  /** Gets events, rejections, and the follow-up commands that did not fit into the step that caused them. */
   readonly next: NextBatch;
   readonly outbox: Outbox;
 }
@@ -85,7 +85,9 @@ export class CommittedCommands {
     return this.#waiting.length === 0;
   }
 
-  /** Whether a large model will be read. That cannot be interrupted, and takes some seconds for the largest ones. */
+  /**
+   * Whether a waiting command deploys a large BPMN model. Parsing it cannot be interrupted, and takes some seconds for the largest ones.
+   */
   get hasLargeModel(): boolean {
     return this.#waiting.some(
       (command) =>
@@ -99,7 +101,7 @@ export class CommittedCommands {
     return this.#waiting.some((command) => command.requestId > 0);
   }
 
-  /** Adds commands behind the others. */
+  /** Adds commands after the others. */
   add(commands: readonly AnyRecord[]): void {
     this.#waiting = this.isEmpty ? commands : this.#waiting.concat(commands);
   }
@@ -130,7 +132,7 @@ export class CommittedCommands {
       if (this.#stages.phase.hasStopped) break;
       missing = this.#process(commands[next] as AnyRecord);
       if (missing === undefined) next++;
-      // The store writes between two calls, and only then can instances leave the memory.
+      // Memory is short, so stop early: the store writes only between two calls, and only then can instances be paged out.
       else if (next > 0 && pages.memory?.isBehind === true) break;
     }
     this.#waiting = next === commands.length ? [] : commands.slice(next);
@@ -150,7 +152,7 @@ export class CommittedCommands {
     return answers !== undefined;
   }
 
-  /** Returns what the command needs before it can be processed. */
+  /** Processes a command, or returns the paged-out rows that must be loaded first. */
   #process(command: AnyRecord): MissingRows | undefined {
     const origin = this.forecast.originOf(command);
     const step = this.#parts.engine.process(command, command.position <= this.#inheritedPosition);

@@ -1,5 +1,6 @@
 /**
- * Turns due dates into commands: timers, deadlines and backoffs of jobs, times to live of messages.
+ * Turns due dates into commands: timers, deadlines and backoffs of jobs, times to live of messages. It also repeats requests to other
+ * partitions that have no answer.
  */
 
 import type { Engine } from '../../../../core/engine/engine.ts';
@@ -25,7 +26,10 @@ export interface DueCommandsParts {
   readonly engine: Engine;
   readonly clock: LogClock;
   readonly timers: Timers;
-  /** Whether timers, time-outs and expiries must wait. `repeatRequests` is called when that ends. Default: they need not. */
+  /**
+   * Whether timers, time-outs and expiries must wait, because the broker has just started and has not caught up with the other clusters of
+   * its fleet. `repeatRequests` is called when that ends. Default: they need not.
+   */
   readonly holdsDueWork?: ((known: FleetState) => boolean) | undefined;
   /** Whether the broker has no room for the instances that schedules and timer start events would start. */
   holdsStarts(): boolean;
@@ -68,11 +72,12 @@ export class DueCommands {
   collect(): readonly AnyCommand[] {
     if (this.#collected > 0 || this.#appended.size > 0 || this.#rows === 'loading') return [];
     const { engine, clock } = this.#parts;
-    // After a restore, the limit of the hold counts from the end of the pause.
+    // The wait for the fleet has a time limit. After a restore the partition is paused, and that limit must count from the end of the
+    // pause.
     const isHeld = !engine.state.timeline.isPaused && this.#parts.holdsDueWork?.(engine.state.fleet) === true;
     const next = engine.nextDueAtMs(isHeld);
     if (next === undefined) {
-      // An unanswered request has a due date for its repetition, so there is none to repeat.
+      // Each unanswered request has a due date for its repetition. Nothing has a due date, so there is nothing to repeat.
       this.#isRepeatWanted = false;
       return [];
     }
@@ -129,7 +134,7 @@ export class DueCommands {
   }
 
   #collectLost(nowMs: number, isHeld: boolean): readonly AnyCommand[] {
-    // The last request may have the time of the newest record, which is now.
+    // The last request may have been sent in this very millisecond, so the bound must be later than now.
     if (this.#isRepeatWanted) this.#lostBeforeMs = this.#parts.clock.laterMs();
     this.#isRepeatWanted = false;
     if (this.#lostBeforeMs === undefined) return [];

@@ -54,7 +54,7 @@ export class Effects {
 
   #send({ partitionId, command, delayMs }: Extract<Effect, { kind: 'send' }>): void {
     const { platform, send, fleetLink, id, number } = this.#options;
-    // Ids count from the own cluster, so those of other clusters are outside of its range.
+    // Partition ids are relative to this cluster, so an id outside of its range belongs to another cluster of the fleet.
     if (partitionId < 1 || partitionId >= PARTITIONS_PER_CLUSTER) return fleetLink?.send(id, number - id + partitionId, command);
     if (delayMs !== undefined) return void platform.timers.schedule(delayMs, () => send(partitionId, command));
     send(partitionId, command);

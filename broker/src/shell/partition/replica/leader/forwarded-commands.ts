@@ -1,7 +1,6 @@
 /**
- * Commands of other partitions that this one has passed on to a third one, because their correlation keys have moved
- * there. They get lost while that one cannot be reached. Their senders do not know when it can be reached again, so
- * this partition sends them again then.
+ * Keeps the commands of other partitions that this one has forwarded to a third, to which their correlation keys have moved. They get lost
+ * while the third is unreachable. Their senders cannot tell when it is back, so this partition resends them at that moment.
  */
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import type { Clock } from '../../../platform/clock.ts';

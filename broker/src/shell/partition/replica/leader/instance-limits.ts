@@ -1,10 +1,12 @@
-/** The limits of one process instance: as the operator has set them, or as the heap of this broker allows. */
+/**
+ * The limits on the variables and active elements of one process instance: as the operator has set them, or as this broker's heap allows.
+ */
 import { type InstanceLimitOptions, partition } from '../../../../core/protocol/values/partition.ts';
 import { memoryLimits } from '../../../platform/memory-limits.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 
 const MIB = 1024 * 1024;
-/** Of the old generation, which alone can keep state: what a broker needs without any instance. */
+/** The part of V8's old generation that a broker needs without any instance. */
 const RESERVED_HEAP_BYTES = 80 * MIB;
 /** Heap for one byte of variables. A text may take two bytes for a character, and it is copied for the log and the store. */
 const HEAP_BYTES_PER_BYTE = 6;

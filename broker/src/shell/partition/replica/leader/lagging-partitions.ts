@@ -1,6 +1,9 @@
 /**
- * Tracks the partitions that are late in confirming the message subscriptions of this one. Each cluster regularly reports to the proxies of
- * its fleet. The report names the clusters of such partitions, and proxies send those no messages, which could miss a subscription.
+ * Tracks the partitions that are late in confirming the message subscriptions of this one.
+ *
+ * In a fleet of several clusters, proxies route each published message to a cluster, and each cluster regularly reports to the proxies.
+ * That report names the clusters with a lagging partition. Proxies send those no messages, because a message could miss its subscription
+ * there.
  */
 
 import { REPORT_INTERVAL_MS } from '../../../../core/engine/fleet/report.ts';
@@ -59,8 +62,8 @@ export class LaggingPartitions {
   }
 
   /**
-   * Call it when deferred copies of subscriptions were opened for a cluster. They have higher keys than their originals, and it must
-   * confirm those too.
+   * Call it when subscriptions were copied to a cluster later than they were opened. The copies have higher keys than their originals, and
+   * the cluster must confirm those too.
    */
   copied(clusterId: number): void {
     for (const lag of this.#ofCluster(clusterId)) lag.lastKey = this.#parts.engine.state.partition.lastKey;

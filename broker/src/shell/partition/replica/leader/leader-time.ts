@@ -6,7 +6,9 @@ import type { Clock } from '../../../platform/clock.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 import { LogClock } from './log-clock.ts';
 
-/** `--reset-log-time` leaves a smaller distance alone: the clocks of two leaders may differ by so much. In milliseconds. */
+/**
+ * `--reset-log-time` does nothing if the log is less than this ahead, because the clocks of two leaders may differ so much. Milliseconds.
+ */
 const RESET_MS_MIN = 10_000;
 
 const SET_BACK_WARNING =
@@ -14,9 +16,9 @@ const SET_BACK_WARNING =
 const JUMP_WARNING =
   'the system clock has jumped ahead, and timers go by it. If it is wrong, correct it and restart with --reset-log-time on';
 
-/** Whom the time tells that it has changed. */
+/** The callbacks for changes of the time. */
 export interface LeaderTimeParts {
-  /** A controlled clock was moved. */
+  /** A test has moved the broker's controlled clock. */
   clockMoved(): void;
   /** The brokers have compared their clocks. */
   compared(): void;
@@ -34,7 +36,7 @@ export class LeaderTime {
     this.#options = options;
     this.#clock = options.replica?.time?.clock ?? options.platform.clock;
     this.#stops = [options.onClockMove?.(clockMoved), options.replica?.time?.onCompared(compared)];
-    // An idle partition has no timer that could update a number.
+    // The metric is a getter, because an idle partition has no timer that could update it.
     const get = (): number => Math.floor(this.#aheadMs() / 1000);
     Object.defineProperty(options.metrics, 'logTimeAheadSeconds', { get, enumerable: true, configurable: true });
   }

@@ -1,4 +1,7 @@
-/** Puts together what a replica needs to lead. */
+/**
+ * Assembles the parts that a replica needs while it leads its partition: the loop that appends and processes commands, the executor of
+ * their side effects, and the writer of the engine's settings. They are made anew for each term as the leader.
+ */
 import { Pieces } from '../../../platform/event-loop.ts';
 import type { JobDispatch } from '../jobs/job-dispatch.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';

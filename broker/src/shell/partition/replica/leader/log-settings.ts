@@ -40,9 +40,9 @@ export class LogSettings {
     const { partition: own } = this.#engine.state;
     if (own.isUsed && own.level < (this.#options.levels ?? LEVELS).min) this.#loop.submitInternal(commandOf(value));
     if (!this.#time.resetIfAsked()) return;
-    // The next leader takes its time from the newest command.
+    // Write a command with the reset time at once, because the next leader takes its time from the newest command.
     this.#loop.submitInternal(commandOf(value));
-    // Requests without an answer would be repeated only when the clock has reached the time at which they were sent.
+    // Repeat unanswered requests to other partitions now. Otherwise they would wait until the clock has caught up with their old times.
     for (const command of this.#engine.due(0, REPEATED_MAX, Number.MAX_SAFE_INTEGER)) this.#loop.submitInternal(command);
   }
 

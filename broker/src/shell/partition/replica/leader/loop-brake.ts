@@ -1,4 +1,7 @@
-/** Suspends an instance that loops without a wait on a nearly full disk. It would use up the space that its own cancellation needs. */
+/**
+ * Suspends a process instance whose BPMN model loops without ever waiting, while the disk is nearly full. Its events would use up the
+ * reserved space that its own cancellation needs.
+ */
 import type { Step } from '../../../../core/engine/processing/step.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { instanceSuspension } from '../../../../core/protocol/values/suspension.ts';

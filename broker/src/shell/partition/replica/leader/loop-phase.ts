@@ -1,9 +1,9 @@
-/** Whether the loop of a leader works, and what callers read when it does not. */
+/** The life cycle of the loop in which a partition's leader processes commands, and the answers that callers get once it has stopped. */
 import type { Answer } from '../partition.ts';
 
 export const CLOSING_REASON = 'the partition is closing';
 export const DEPOSED_REASON = 'the partition has a new leader';
-/** The true reason may name folders, so it is only in the log of the broker. */
+/** The real reason may name folders, which clients must not see, so it is only in the broker's diagnostic log. */
 const FAILED_REASON = 'the partition has failed and needs a restart of the broker; the log of the broker names the reason';
 
 /** `draining`: it takes no commands, and answers those that are committed. The last three are final. */

@@ -1,4 +1,7 @@
-/** Collects what the next batch of the log consists of, and appends it. */
+/**
+ * Collects the next batch that a partition's leader writes to its log, and appends it. A "step" is the processing of one command, which
+ * yields events and follow-up commands. A "turn" of the leader's loop appends one batch, commits it, and processes its commands.
+ */
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer } from '../partition.ts';
@@ -11,7 +14,7 @@ import { DEPOSED_REASON } from './loop-phase.ts';
 import { RecordBatch } from './record-batch.ts';
 import type { ReplicationProblem } from './replication.ts';
 
-/** Limit of one frame of the log, in bytes. A larger batch is split. */
+/** Limit of one frame, the unit in which the log stores records, in bytes. A larger batch is split. */
 const FRAME_BYTES_MAX = 16 * 1024 * 1024;
 
 const DEPOSED: Answer = { kind: 'unavailable', reason: DEPOSED_REASON, written: 'no' };
@@ -25,7 +28,7 @@ interface InternalCommand {
   readonly sourcePosition?: number;
 }
 
-/** A batch has the events of the last turn, then internal commands, then the commands of callers. */
+/** A batch has the events of the previous turn, then internal commands, then the commands of callers. */
 export class NextBatch {
   /** Mostly events of commands that are committed already. */
   readonly records: RecordBatch;
@@ -87,7 +90,7 @@ export class NextBatch {
   }
 
   /**
-   * Appends the batch with the waiting commands behind it. On a full disk their callers may repeat
+   * Appends the batch with the waiting commands after it. On a full disk their callers may repeat
    * them, and the rest stays in the batch.
    */
   append(waiting: readonly WaitingCommand[], nowMs: number): ReplicationProblem | undefined {

@@ -14,8 +14,8 @@ import type { Reads } from './reads.ts';
 /** Events may wait so long for the next command, so that they need no sync of their own. In milliseconds. */
 const EVENTS_WAIT_MS = 5;
 /**
- * Where commits are slow, they wait for the time of so many commits, up to a limit in milliseconds: a command that comes during
- * a commit of events alone loses that time.
+ * Where commits are slow, events wait for the duration of so many commits, up to a limit in milliseconds. A command that arrives during a
+ * commit of events alone has to wait for it, so such commits should be rare.
  */
 const EVENTS_WAIT_COMMITS = 4;
 const EVENTS_WAIT_MS_MAX = 50;

@@ -44,7 +44,10 @@ export class PartitionLoop {
   readonly #admission: Admission;
   /** The last command whose events are all committed. */
   #settledPosition: number;
-  /** An earlier leader has left commands. One of them may have taken so long that it lost its role. */
+  /**
+   * An earlier leader has left unprocessed commands. One of them may have blocked it for so long that it lost its role, so the followers
+   * are warned of a silence before these are processed.
+   */
   #hasInherited = false;
 
   constructor(parts: PartitionLoopParts, lastPosition: number, processedPosition: number) {
@@ -67,7 +70,7 @@ export class PartitionLoop {
     return this.#committed.processedPosition;
   }
 
-  /** See {@link CommittedCommands.recordedPosition}. */
+  /** The last processed command that has left a record. The other replicas do not know of later ones. */
   get recordedPosition(): number {
     return this.#committed.recordedPosition;
   }
@@ -77,7 +80,7 @@ export class PartitionLoop {
     return this.#next.records.lastPosition;
   }
 
-  /** See {@link Outbox.committedPin}. */
+  /** The build that the committed log allows to answer before events are committed; empty for none. */
   get committedPin(): string {
     return this.#outbox.committedPin;
   }
@@ -87,12 +90,12 @@ export class PartitionLoop {
     return this.#phase.isOpen;
   }
 
-  /** See {@link Partition.isFull}. */
+  /** Whether every command that begins work is refused now. */
   get isFull(): boolean {
     return this.#admission.isFull;
   }
 
-  /** Everything up to here is done. Events behind the last command need no processing. */
+  /** Everything up to here is done. Events after the last command need no processing. */
   donePosition(committedPosition: number): number {
     return this.#committed.isEmpty && !this.#next.hasUncommittedCommands ? committedPosition : this.processedPosition;
   }
@@ -114,18 +117,18 @@ export class PartitionLoop {
     this.wake();
   }
 
-  /** See {@link NextBatch.configuration}. */
+  /** Sets the command with the partition's settings, which is written in front of the next other command. */
   configure(command: AnyCommand | undefined): void {
     this.#next.configuration = command;
     if (command?.valueType === 'PARTITION') this.#admission.comingLevel = command.value.level;
   }
 
-  /** See {@link Outbox.laggingClusters}. */
+  /** Ids of the other clusters that are late in confirming message subscriptions of this partition. */
   laggingClusters(): readonly number[] {
     return this.#outbox.laggingClusters();
   }
 
-  /** See {@link DueCommands.repeatRequests}. */
+  /** Sends the unanswered requests to other partitions again. */
   repeatRequests(): void {
     this.#due.repeatRequests();
   }
@@ -140,7 +143,7 @@ export class PartitionLoop {
     else this.wake();
   }
 
-  /** See {@link Partition.submit}. */
+  /** Resolves with the answer once the command is committed and processed, or with a refusal. Never rejects. */
   submit(command: AnyCommand, options: SubmitOptions = {}): Promise<Answer> {
     return this.#admission.submit(command, options);
   }
@@ -156,7 +159,7 @@ export class PartitionLoop {
     this.wake();
   }
 
-  /** See {@link Pacer.wake}. */
+  /** Starts the loop, or makes sure that it takes another turn. */
   wake(): void {
     this.#pacer.wake();
   }
@@ -193,7 +196,7 @@ export class PartitionLoop {
         this.#reads.beginTurn();
         if (pacer.collectsBeforeAppend) await new Promise<void>(atEndOfRound);
         if (this.#phase.hasStopped || (pacer.mustAppend && !(await this.#appendAndCommit()))) return;
-        // A commit may end in the same round of the event loop, so the piece before it goes on.
+        // A commit may finish without yielding to the event loop, so the time slice that began before it may be used up.
         if (pieces.isOver) await pieces.next();
         if (this.#phase.hasStopped) return;
         pacer.caughtUp();

@@ -31,7 +31,7 @@ export class Reads {
    * commands of everything that was answered earlier.
    */
   #due = 0;
-  /** Reads behind the confirmed ones that wait for the confirmation that is under way. */
+  /** Reads after the confirmed ones that wait for the confirmation that is under way. */
   #confirming = 0;
 
   constructor(parts: PartitionLoopParts, stages: Pick<LoopQueues, 'committed' | 'outbox'>, wake: () => void) {
@@ -85,7 +85,7 @@ export class Reads {
         this.#due--;
         this.#confirmed--;
         outbox.answer(step, Math.max(0, committed.recordedPosition));
-        // The store writes between two turns, and only then can instances leave the memory.
+        // Memory is short, so stop early: the store writes only between two turns, and only then can instances be paged out.
         if (pages.memory?.isBehind === true) break;
       } else {
         const problem = await pages.load(step.missing);

@@ -77,7 +77,7 @@ export class SubscriptionWait {
     if (keys.size === 0) return answer();
     const waiter: Waiter = { keys, sinceMs: this.#nowMs, answer };
     for (const key of keys) {
-      // A migration may ask again for a subscription that is under way. Then only its caller waits for that one.
+      // A migration may request a subscription again that is still unconfirmed. Its caller then takes the place of the earlier one.
       this.#settle(key);
       this.#waiters.set(key, waiter);
     }

@@ -1,5 +1,5 @@
 /**
- * A step of the engine can be too large for one batch of the log. Then its records are in several
+ * The records that the engine writes for one command (a "step") can be too large for one batch of the log. Then its records are in several
  * batches, and they count only when all of them are committed.
  */
 import { isContinued } from '../../../../core/protocol/record-codec.ts';

@@ -28,7 +28,7 @@ const TICK_MS = 50;
 const HEARTBEAT_TICKS = 2;
 /** Without a leader, the first election begins after 500 to 1,000 ms. */
 const ELECTION_TICKS = 10;
-/** Replicas that are not the first choice for the leader wait so much longer, for each place. */
+/** The replicas have a preferred order for leading. Each one waits so many more ticks for each replica that is ahead of it. */
 const PRIORITY_PENALTY_TICKS = 3;
 /**
  * How long the others wait for a leader that has long work ahead: 10 s. The largest models take 2 s. Without the
@@ -89,7 +89,7 @@ export class Consensus implements Replication {
   readonly #confirmations: WaitingCommit['resolve'][] = [];
   /** Committed and durable here, so it was handed out to be applied. */
   #committedPosition: number;
-  /** Listeners of commits, and whether each is in a hurry. */
+  /** Listeners of commits, and whether each wants events to be committed without delay. */
   readonly #readers = new Map<() => void, boolean>();
   #cancelTick: Cancel | undefined;
   #state: 'open' | 'failed' | 'closed' = 'open';
@@ -131,7 +131,7 @@ export class Consensus implements Replication {
         priorityPenaltyTicks: priority * PRIORITY_PENALTY_TICKS,
         random: (below) => platform.random.integer(below),
         storage,
-        // The partition loop waits for each of its batches, and limits them.
+        // No limit is needed: the leader's loop limits each batch, and waits for its commit.
         unappliedBytesMax: Number.POSITIVE_INFINITY,
         tellsCommitsAtOnce: false,
         checksHistory: true,
@@ -264,7 +264,7 @@ export class Consensus implements Replication {
   }
 
   /**
-   * Whether the members are durable as of the newest change. Before that, no state behind the change
+   * Whether the members are durable as of the newest change. Before that, no state after the change
    * may be stored, because a restart would not see the change again.
    */
   get areMembersStored(): boolean {
@@ -293,7 +293,7 @@ export class Consensus implements Replication {
     this.#pump();
   }
 
-  /** What a snapshot of the state at a position stands for; null if the log no longer tells. */
+  /** Raft's metadata (index, term, members) for a snapshot of the state at a position; null if the log no longer has that term. */
   snapshotAt(statePosition: number): SnapshotState | null {
     const index = this.#batchEndUpTo(statePosition);
     const { configuration, index: configurationIndex } = this.#file.record.members;
@@ -360,8 +360,8 @@ export class Consensus implements Replication {
   }
 
   /**
-   * Whether the bytes of the next entry are read after {@link append}, when the loop uses their memory again. Without
-   * followers they go into the log at once, and Raft forgets them before a change of the members is in force.
+   * Whether the next entry's bytes must be copied, because they are read after {@link append}, when the leader's loop reuses their memory.
+   * Without followers they go into the log at once, and Raft forgets them before a change of the members is in force.
    */
   get #needsEntryLater(): boolean {
     return this.#keepsEntries || this.#raft.node.members.length > 1 || this.#writer.isHeldUp;

@@ -64,9 +64,9 @@ export async function makeOnlyMember(disk: Disk, directory: string, position: nu
   if (isProblem(file)) return file;
   const { identity } = record.members.configuration;
   const configuration = { ...EMPTY_CONFIGURATION, voters: [record.id], ...(identity !== undefined && { identity }) };
-  // The lost replicas may have used the next terms for other entries.
+  // The lost replicas may have used the next terms for other entries, so jump far ahead.
   const term = record.hardState.term + termJump((below) => systemPlatform.random.integer(below));
-  // No earlier change of the members in the log has an effect any more.
+  // With this index, no change of the members that is in the log takes effect any more.
   await file.store({ members: { index: position, configuration, isForced: true }, hardState: { ...record.hardState, term, vote: 0 } });
   file.close();
   return undefined;

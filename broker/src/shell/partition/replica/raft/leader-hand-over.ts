@@ -57,8 +57,8 @@ export class LeaderHandOver {
   #standing: Standing = 'stands';
   #leaderlessTicks = 0;
   /**
-   * Whether it may lead although its clock is wrong. In a rolling upgrade, it may be the only one with the build that the last commands
-   * need.
+   * Whether this replica may lead although its clock is wrong ("outvoted" by the majority). In a rolling upgrade, it may be the only one
+   * with the build that must process the former leader's last commands.
    */
   holdsPin = false;
   /** The replica whose process has ended, and the term that it led. */
@@ -118,7 +118,7 @@ export class LeaderHandOver {
   tick(): void {
     this.#leaderlessTicks = this.#raft.node.leader === 0 ? this.#leaderlessTicks + 1 : 0;
     this.#updateStanding();
-    // Again, until one of them has taken over.
+    // A failed replica keeps trying to hand over until another one has taken the lead.
     if (this.#standing === 'resigned' && this.#raft.node.transferTarget === 0) this.#giveUp();
     if (this.#takeover.triesLeft > 0) this.#takeOver();
   }

@@ -29,7 +29,7 @@ export interface Members {
 }
 
 /**
- * Where log and state of the replica lie, and what the log begins behind. A snapshot from another
+ * Where log and state of the replica lie, and what the log begins after. A snapshot from another
  * replica gets new folders, so one write of this record puts it in the place of the old ones.
  */
 export interface Origin {

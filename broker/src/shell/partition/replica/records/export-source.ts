@@ -61,7 +61,7 @@ export interface LiveState {
   /** Position of the newest record. The state has all events up to here. */
   lastPosition(): number;
   lastRestore?(): LastRestore | undefined;
-  /** Returns the state as events, when it has no part of an entry. */
+  /** Returns the state as events, at a moment when no log entry is half applied. */
   snapshot(): Promise<Snapshot<AnyRecord>>;
 }
 
@@ -129,7 +129,7 @@ export class LogExportSource implements ExportSource {
   }
 }
 
-/** The pieces are valid until the next call. */
+/** Returns an allocator over the shared memory. What it gives out is valid until the next call of this function. */
 function borrowScratch(): Allocate {
   let used = 0;
   return (bytes) => {
@@ -140,7 +140,7 @@ function borrowScratch(): Allocate {
   };
 }
 
-/** A batch that waits for its continuation outlives the read, so it is copied. */
+/** The records of one command can span several batches. A batch that waits for the rest outlives the shared memory, so it is copied. */
 function addBorrowed(complete: CompleteBatches<BatchBody>, { term, firstPosition, lastPosition, body }: BatchBody): readonly BatchBody[] {
   const last = lastEntryOf(body);
   const waits = last !== undefined && isContinued(last);

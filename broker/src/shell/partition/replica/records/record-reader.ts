@@ -19,8 +19,8 @@ export interface CommittedLog {
   readonly log: Log;
   readonly committedPosition: number;
   /**
-   * Calls the listener whenever more is committed. Returns a function that removes it. For a patient
-   * listener, events may wait some milliseconds for the next command.
+   * Calls the listener whenever more is committed. Returns a function that removes it. If the listener `acceptsDelay`, the leader may hold
+   * events back for some milliseconds, to commit them with the next command.
    */
   onCommit(listener: () => void, acceptsDelay: boolean): () => void;
 }
@@ -35,7 +35,9 @@ export class LogRecordReader implements RecordReader {
   #records: Iterator<DecodedRecord> = [].values();
   /** The record that is returned next; undefined when nothing is left of what was read. */
   #following: DecodedRecord | undefined;
-  /** Where the step that is being read begins, or the later position at which the reader began. */
+  /**
+   * Records before this position are skipped. It is where the current step (the records of one command) begins, or where the reader began.
+   */
   #from = 0;
   #isClosed = false;
 

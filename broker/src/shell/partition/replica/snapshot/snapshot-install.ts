@@ -1,7 +1,6 @@
 /**
- * Puts a snapshot of the leader in the place of the log and the state of a replica. Both get new
- * folders, and one write to the Raft file decides which ones count. So a crash leaves the old ones or
- * the new ones.
+ * Puts a snapshot of the leader in the place of the log and the state of a replica. Both get new folders, numbered by their "generation",
+ * and one write to the Raft file decides which ones count. So a crash leaves the old ones or the new ones.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { hasJumped } from '../../../../core/raft/history.ts';
@@ -29,8 +28,9 @@ export async function installSnapshot(
 }
 
 /**
- * Keeps log and state that a snapshot has replaced, if the group may have been restored since. They may hold work that
- * nobody else has, and the leader no longer has the entries to compare them with. Their files must be closed.
+ * Sets the replaced log and state aside instead of deleting them, if the group may have been restored since, which a jump of the term
+ * shows. They may hold work that nobody else has, and the leader no longer has the entries to compare them with. Their files must be
+ * closed.
  */
 export function keepIfRestored({ id, platform, directory, log }: OpenPartitionOptions, former: Log, { generation, term }: Origin): void {
   if (former.lastPosition < FIRST_POSITION || !hasJumped(former.lastTerm, term)) return;

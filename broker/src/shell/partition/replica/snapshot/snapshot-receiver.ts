@@ -1,4 +1,4 @@
-/** Copies the state of the leader to this replica when the log no longer has what it lacks. */
+/** Copies a snapshot of the leader's state to this replica, when the leader's log no longer has the entries that the replica lacks. */
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import type { Packet, SnapshotState } from '../../../../core/raft/types.ts';
 import { sleep } from '../../../platform/timers.ts';
@@ -20,7 +20,7 @@ const SUPERSEDED = { problem: 'another snapshot is offered', isFinal: true } as 
 export interface SnapshotReceiverParts {
   readonly options: OpenPartitionOptions;
   readonly replica: ReplicaParts;
-  /** Gets the offer when its state is in the next folder, and decides whether that replaces log and state. */
+  /** Raft gets the offer only once the snapshot is copied into a new folder, and then decides whether it replaces log and state. */
   readonly consensus: Pick<Consensus, 'receive' | 'isInstalling'>;
 }
 

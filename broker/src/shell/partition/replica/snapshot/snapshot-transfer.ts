@@ -7,10 +7,7 @@ import { type Cancel, sleep, type Timers } from '../../../platform/timers.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
 import type { StateStore } from '../../store/state-store.ts';
 
-/**
- * After this time without a request, the leader takes a transfer for broken, in milliseconds. Then it
- * looks anew for what the replica lacks.
- */
+/** After so many milliseconds without a request, the leader gives a transfer up. It then checks anew what the replica lacks. */
 export const TRANSFER_IDLE_MS = 10_000;
 /** How often a replica asks for the same piece, and the pause between two tries in milliseconds. */
 const PIECE_TRIES = 20;
@@ -60,19 +57,19 @@ export interface SnapshotSenderParts {
 export class SnapshotSender {
   readonly #parts: SnapshotSenderParts;
   readonly #transfers = new Map<number, Transfer>();
-  /** By replica, the position behind which it needs the log, and the timer that ends this. */
+  /** By replica, the position after which it needs the log, and the timer that ends this. */
   readonly #kept = new Map<number, { readonly position: number; readonly cancel: Cancel }>();
 
   constructor(parts: SnapshotSenderParts) {
     this.#parts = parts;
   }
 
-  /** The log behind this position is needed by a replica that gets a snapshot. */
+  /** The log after this position is needed by a replica that gets a snapshot. */
   get keptPosition(): number {
     return Math.min(Number.MAX_SAFE_INTEGER - 1, ...[...this.#kept.values()].map(({ position }) => position));
   }
 
-  /** A snapshot was offered to a replica. It will ask for the pieces, and then for the log behind it. */
+  /** A snapshot was offered to a replica. It will ask for the pieces, and then for the log after it. */
   offered(replica: number, index: number): void {
     this.#kept.get(replica)?.cancel();
     const cancel = this.#parts.timers.schedule(TRANSFER_IDLE_MS, () => this.#end(replica));

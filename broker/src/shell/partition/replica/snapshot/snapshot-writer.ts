@@ -2,6 +2,9 @@
  * Writes the state of a partition to the store in the background. Each batch has the changed rows
  * and the processed position, so the store is a snapshot at that position. The log
  * before the newest durable snapshot is deleted.
+ *
+ * A process instance that waits for long is written as one row, a "page", after which it can leave the memory. A batch is a "commit" to the
+ * store, and becomes durable at the next "flush".
  */
 
 import type { PageChange } from '../../../../core/engine/state/instance-pages.ts';
@@ -64,7 +67,7 @@ interface Changes {
   readonly position: number;
   readonly rows: readonly RowChange[];
   readonly pages: readonly PageChange[];
-  /** The last erasure of which the state has nothing left; 0 if there is none. */
+  /** The log position of the last erasure whose data has left the state, and can be purged from the files; 0 if there is none. */
   readonly erasedPosition: number;
 }
 
@@ -76,7 +79,7 @@ export class SnapshotWriter {
   #running: Promise<void> = Promise.resolve();
   #phase: 'waiting' | 'due' | 'writing' | 'stopped' = 'waiting';
   #commits = 0;
-  /** Until then, the number of batches causes no flush. */
+  /** Until this time, the number of batches alone causes no flush. */
   #unflushedUntilMs = 0;
   #flushedAtMs: number;
   /** The total bytes that the log had taken when the last flush began, or became due. */
@@ -114,7 +117,7 @@ export class SnapshotWriter {
     const { memory } = this.#parts.machine.pages;
     memory?.logGrown(this.#parts.log.appendedBytes);
     this.#notePayload();
-    // What the disk has refused waits for the interval.
+    // After the disk has refused a batch, the next try waits for the interval.
     const mayWriteEarly = this.#phase === 'waiting' && this.#refused === undefined;
     const isEarly = mayWriteEarly && (this.#askForFlush() || memory?.wantsWrite === true || this.#hasBatch(position));
     if (this.#phase !== 'due' && !isEarly) return this.#phase === 'writing' && this.#parts.machine.pages.hasTooManyNew;
@@ -240,7 +243,7 @@ export class SnapshotWriter {
     // On a full disk every batch is flushed, so the log is deleted early. Those without changes are written, too: RocksDB
     // frees the space of deleted rows when it merges files, and it merges after some writes.
     const isUrgent = this.#isDelayed || health.disk.isFull;
-    // The batch may need the space of log that was kept while there was room.
+    // The batch may need the space of log segments that were kept only while the disk had room.
     if (isUrgent) await this.#deleteLog();
     if (isUrgent || batch.position !== store.committedPosition || batch.changes.length > 0) {
       const problem = await store.commit(batch);

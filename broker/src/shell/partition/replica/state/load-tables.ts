@@ -6,10 +6,10 @@ import type { MemoryOptions } from '../budgets/memory-account.ts';
 import { STATE_TABLE_MAX } from './page-store.ts';
 import { shareMembers } from './shared-members.ts';
 
-/** The budget is asked whenever this share of it has been loaded. */
+/** The memory budget is checked each time that this share of it has been loaded. */
 const ASKED_EVERY = 1 / 64;
 
-/** Fills the tables of a new state. A table that already begins paged out, with its index built from summaries, is skipped. */
+/** Fills the tables of a new state. A large table whose rows stay on the disk, and whose index is already built, is skipped. */
 export async function loadTables(state: State, store: StateStore, options: MemoryOptions | undefined): Promise<Problem | undefined> {
   const pagedTables = new Map(state.pagedTables.map((paged) => [paged.table.id, paged]));
   let previous: object = {};

@@ -1,4 +1,4 @@
-/** What a replica consists of, and how its log and its state are opened. */
+/** Opens the log and the stored state of a partition's replica, checks that they fit together, and configures its engine. */
 import type { EngineConfig } from '../../../../core/engine/processing/processing.ts';
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { LEVELS } from '../../../../core/protocol/levels.ts';
@@ -15,9 +15,9 @@ import { folderOf, type Origin, type RaftFile } from '../raft/raft-file.ts';
 import { StateMachine } from './state-machine.ts';
 
 /**
- * Limit of follow-up commands in one step. Further ones are appended behind the commands of other
- * instances. Zeebe 8.6 processes 100 commands in one step, the first one included, so the order of
- * records is the same.
+ * Limit of follow-up commands that the engine processes in one step, together with the command that caused them. Further ones are appended
+ * after the commands of other instances. Zeebe 8.6 processes 100 commands in one step, the first one included, so the order of records is
+ * the same.
  */
 const FOLLOW_UPS_MAX = 99;
 /** Limit of nested call activities. The next one creates an incident. */
@@ -27,7 +27,7 @@ const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 /** Opens the store of a partition. Tests pass one in memory. */
 export type OpenStore = (directory: string) => Promise<OpenedStore>;
 
-/** Changes how batches are replicated. Tests put defects in there. */
+/** Wraps the replication of batches. Tests use it to inject bugs, and so to prove that their checks find them. */
 export type Replicate = (sound: Replication) => Replication;
 
 /** Log and state of a replica. A snapshot of another replica takes the place of both. */
@@ -86,7 +86,7 @@ export async function openLogAndState(
   return machine;
 }
 
-/** The log must have everything behind the state. */
+/** The log must have everything after the state. */
 function gapProblem(
   { replica }: OpenPartitionOptions,
   log: Log,
@@ -99,7 +99,7 @@ function gapProblem(
       problem: `the log begins at position ${log.firstPosition}, but the state needs it from ${committedPosition + 1}: restore the data folder from a backup`,
     };
   }
-  // The state of another replica may be newer than what this one has got of the log.
+  // A snapshot that was copied from another replica may be ahead of this replica's log.
   if (committedPosition <= log.lastPosition || (replica !== undefined && generation > 0)) return undefined;
   return {
     kind: 'corrupt',

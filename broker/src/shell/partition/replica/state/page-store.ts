@@ -19,7 +19,7 @@ import type { MemoryAccount } from '../budgets/memory-account.ts';
 import { RowStore } from './row-store.ts';
 import { addDigests, digestOfRows, NO_ROWS } from './state-digest.ts';
 
-/** The highest table of the state. Behind it are those of the pages and the summaries. */
+/** The highest table of the state. After it are those of the pages and the summaries. */
 export const STATE_TABLE_MAX = 999;
 /** From the key of an element instance or a job to its process instance. */
 const PAGE_KEYS = 1_001;
@@ -90,7 +90,7 @@ export class PageStore {
   #pagedOutSum: { readonly first: Promise<bigint>; change: bigint } | undefined;
   /** Counts page-outs. A read during which it has changed is repeated, because it may have returned an outdated page. */
   #pagedOut = 0;
-  /** The instances of the jobs that were last read from their queues. They spare the read of a link. */
+  /** The instances of the jobs that were last read from their queues, which saves a lookup in {@link PAGE_KEYS}. */
   #instancesOfJobs = new Map<number, number>();
 
   private constructor(state: State, store: StateStore, limits: PageLimits, totals: Map<string, number>) {
@@ -155,7 +155,7 @@ export class PageStore {
   /** Returns why a command that begins work is refused at present; undefined if it is not. */
   refusal(): string | undefined {
     const { withoutPage } = this.#state.pages;
-    // Without any instances in memory, this is no measure.
+    // If no waiting instance may stay in memory, a multiple of that number is no useful limit.
     if (this.#waitingInMemoryMax === 0 || withoutPage - this.#uncounted < REFUSED_FACTOR * this.#waitingInMemoryMax) return undefined;
     return `${withoutPage} new process instances are in memory, and the broker writes them to the disk first; retry later`;
   }
@@ -245,7 +245,7 @@ export class PageStore {
     return this.#loadQueues(queues);
   }
 
-  /** Like {@link load}, and then loads what that leads to, as `foresee` says. */
+  /** Like {@link load}, and then loads the further rows that `foresee` finds to be needed once the first ones are in memory. */
   loadAhead(first: MissingRows, foresee: () => MissingRows | undefined): Promise<Problem | undefined> {
     return this.#state.hasPagedRows ? this.#loadInRounds(first, foresee) : this.load(first);
   }
@@ -426,7 +426,7 @@ function rowsOf({ rows }: StoredPage): PageRow[] {
   return found;
 }
 
-/** Changes of the rows by which a page is found. */
+/** The changes of the index rows ("links") that lead from keys and job queues to a page. */
 function linksOf(before: PageIndex | undefined, after: PageIndex | undefined): RowChange[] {
   if (before === undefined) return linkRowsOf(after);
   if (after === undefined) return linkRowsOf(before).map(({ table, key }) => ({ table, key, row: null }));

@@ -30,7 +30,7 @@ export class Purge {
   readonly #parts: PurgeParts;
   /** The position of the last erasure of which both log and store are purged. Undefined until it was read from the disk. */
   #position: number | undefined;
-  /** The same for the store, which does not wait for the retentions on the log. */
+  /** The same for the store alone. Its purge does not wait for readers that still need the log. */
   #storePosition = 0;
   #isRunning = false;
   #isStopped = false;
@@ -62,7 +62,7 @@ export class Purge {
   async #run(position: number): Promise<void> {
     const { options, log, store, retentions, health } = this.#parts;
     this.#position ??= Math.max(0, ...this.#marks().map((name) => Number(name.slice(MARK.length)) || 0));
-    // The state of another replica may be ahead of the log.
+    // A snapshot that was copied from another replica may be ahead of this replica's log.
     if (position <= this.#position || position > log.flushedPosition) return;
     if (health.disk.isFull) return this.#waits('the disk is nearly full: free space');
     if (position > this.#storePosition) {

@@ -1,6 +1,6 @@
 /**
- * What a replica has on its disk and in memory: the log, the store, and the state that follows the log.
- * Entries are applied one after the other, and a part is replaced only in between.
+ * What a replica has on its disk and in memory: the log, the state that results from applying it, and the store, which is that state's copy
+ * on disk. Log entries are applied one after the other, and these parts are replaced, as by a snapshot, only between two entries.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Entry, SnapshotState } from '../../../../core/raft/types.ts';
@@ -95,7 +95,7 @@ export class ReplicaContents {
       );
   }
 
-  /** Reads the state when what was asked for before is done. So the state has no part of an entry. */
+  /** Reads the state after all queued tasks have ended, so that no entry is half applied. */
   betweenEntries<T>(read: () => T | Promise<T>): Promise<T> {
     return this.#queue.then(read);
   }
@@ -113,7 +113,7 @@ export class ReplicaContents {
     return this.#machine.pages.memory?.wantsWrite === true ? this.#snapshots.written() : turn();
   }
 
-  /** Splits entries, so that rows can leave a small memory between the slices. There is at least one. */
+  /** Splits entries into slices, between which rows can be paged out if memory is small. There is at least one slice. */
   slicesOf(entries: readonly Entry[]): (readonly Entry[])[] {
     const bytesMax = this.#machine.pages.memory?.batchBytes ?? Number.POSITIVE_INFINITY;
     const slices = [];

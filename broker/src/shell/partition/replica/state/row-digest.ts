@@ -19,8 +19,8 @@ const number = new Float64Array(1);
 const numberWords = new Uint32Array(number.buffer);
 
 /**
- * State of the two hashes. One row is hashed after the other. In a variable, each new state would be an object, because
- * it needs all 32 bits.
+ * State of the two hashes. One row is hashed after the other. It is a typed array because V8 would allocate a heap number for each 32-bit
+ * value in a variable.
  */
 const state = new Int32Array(2);
 
@@ -101,7 +101,7 @@ function addMembers(value: Readonly<Record<string, unknown>>): void {
   state[1] = highSum;
 }
 
-/** Returns a word for a name. Most rows have the same few names. */
+/** Returns the 32-bit hash of a member's name. It is cached, because most rows have the same few names. */
 function wordOf(name: string): number {
   const known = words.get(name);
   if (known !== undefined) return known;

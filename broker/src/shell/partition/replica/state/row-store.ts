@@ -1,4 +1,7 @@
-/** Pages single rows out of memory and back in, for the tables that belong to no process instance's page, such as messages and timers. */
+/**
+ * Pages single rows of the state out of memory and back in from the store on disk. It serves the tables that are not paged out together
+ * with a process instance, such as messages and timers.
+ */
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
 import type { TableKeys } from '../../../../core/engine/state/residency.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
@@ -49,7 +52,9 @@ export class RowStore {
       }
   }
 
-  /** Brings rows into memory; of large ones only the first. Commands may be processed meanwhile. */
+  /**
+   * Brings rows into memory. If they are large, only the first ones come, and the caller asks again. Commands may be processed meanwhile.
+   */
   async load(wanted: readonly TableKeys[]): Promise<Problem | undefined> {
     for (const { table, keys } of wanted) {
       const paged = this.#state.pagedTables.find((one) => one.table.id === table) as PagedRows;
@@ -65,7 +70,10 @@ export class RowStore {
     return undefined;
   }
 
-  /** Calls `read` outside a step, and again while it lacks rows. Rejects when the store cannot be read. */
+  /**
+   * Calls `read`, which throws if it meets a paged-out row, and repeats it after loading such rows. It is for reads outside of the
+   * processing of a command. Rejects when the store cannot be read.
+   */
   async whenLoaded<T>(read: () => T): Promise<T> {
     for (;;) {
       try {

@@ -1,6 +1,6 @@
 /**
- * Rows that the engine makes share their defaults and many texts. Each decoded row has copies of its own, which can take
- * several times the memory. Rows are immutable, so neighbours may share what is equal.
+ * Saves memory when rows are loaded from the disk. Rows that the engine makes share their defaults and many strings, but each decoded row
+ * has copies of its own, which can take several times the memory. Rows are immutable, so a row may share what is equal in the previous one.
  */
 
 type Members = Record<string, unknown>;
@@ -14,7 +14,7 @@ export function shareMembers(decoded: object, other: object): boolean {
   let isEqual = true;
   for (const name in decoded) {
     const own = (decoded as Members)[name];
-    // The stored digest of a page depends on the order of its members.
+    // Only members in the same order count as equal, because a stored checksum of the rows depends on that order.
     const theirs = otherNames[index++] === name ? (other as Members)[name] : undefined;
     if (theirs === undefined || !(isObject(own) && isObject(theirs) ? shareMembers(own, theirs) : own === theirs)) isEqual = false;
     else if (typeof own !== 'number') (decoded as Members)[name] = theirs;

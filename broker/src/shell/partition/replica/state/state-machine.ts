@@ -30,7 +30,7 @@ import { SummaryStore } from './summary-store.ts';
  * optimized the code. One entry can have more than 10,000.
  */
 const RECORDS_PER_LOOK = 250;
-/** Executable models may take this share of the memory budget, on top of it. */
+/** The cache of parsed BPMN models may take this share of the memory budget, in addition to the budget. */
 const MODELS_SHARE = 1 / 2;
 
 /** What a leader continues with. */
@@ -38,7 +38,7 @@ export interface Backlog {
   /** The last command whose events are in the state. */
   readonly processedPosition: number;
   /**
-   * Committed commands behind it, in order. The leader processes them, with the same result as an
+   * Committed commands after it, in order. The leader processes them, with the same result as an
    * earlier leader.
    */
   readonly unprocessed: readonly AnyRecord[];
@@ -55,7 +55,7 @@ interface CommandBatch {
 /** An engine whose state follows the committed log. */
 export class StateMachine {
   readonly engine: Engine;
-  /** The process instances that wait. */
+  /** Pages waiting process instances out to the store, and back in. */
   readonly pages: PageStore;
   readonly summaries: SummaryStore;
   /** The state began with this position: it has the effects of all commands up to here. */
@@ -174,7 +174,7 @@ export class StateMachine {
 
   /**
    * Takes the state back from a leader. It has the effects of all commands up to `processedPosition`,
-   * and no others. The entries behind that position must be applied next.
+   * and no others. The entries after that position must be applied next.
    */
   resume(processedPosition: number): void {
     this.engine.forgetCallers();
@@ -236,7 +236,7 @@ export class StateMachine {
     reader.next();
     const { position, timestampMs } = reader.record();
     this.#hasSeenCommand = true;
-    // Not the highest one, because an operator can reset the time.
+    // The time of the newest command counts, not the highest time, because an operator can set the log's time back.
     this.#lastTimestampMs = timestampMs;
     this.#commands.push({ bytes, lastCommandPosition: position });
   }
@@ -247,7 +247,7 @@ export class StateMachine {
     return this.#recordsSinceLook === 0 && pieces.isOver;
   }
 
-  /** Returns what the event needs before it can be applied. */
+  /** Applies an event, or returns the paged-out rows that must be loaded first. */
   #applyEvent(event: AnyRecord): MissingRows | undefined {
     const missing = this.engine.replay(event);
     if (missing === undefined) this.#processedPosition = Math.max(this.#processedPosition, event.sourcePosition);

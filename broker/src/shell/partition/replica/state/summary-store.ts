@@ -15,7 +15,7 @@ import { blockOf, type Columns, changeSummary, NO_SUMMARY, readSet, type Summari
 
 /** The summaries of a table are in the table with this number added, by block. */
 const SUMMARIES = 2_000;
-/** No table of the state has the number 0. */
+/** The stamp's row. Its table is free, because no table of the state has the number 0. */
 const STAMP = { table: SUMMARIES, key: 0 };
 /** Raise it when a summary would differ for the same rows: by its form, or by the tables, dates and indexes that it has. */
 const VERSION = 2;

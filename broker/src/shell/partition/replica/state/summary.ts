@@ -8,7 +8,10 @@
 import type { PagedRows } from '../../../../core/engine/state/paged-rows.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 
-/** Keys in a block: about 150 runs. A change of one row rewrites its block's whole summary, which takes 22 bytes for each run id. */
+/**
+ * Keys in a block: about 150 runs (enqueued jobs). A change of one row rewrites its block's whole summary, which takes 22 bytes for each
+ * run id.
+ */
 const BLOCK_KEYS = 1_024;
 const OFFSET_BYTES = 2;
 const NO_BYTES = Buffer.alloc(0);
@@ -23,7 +26,7 @@ export interface Summary {
   readonly lists: readonly (readonly [name: ListName, entries: Uint8Array])[];
 }
 
-/** That of a block without rows. */
+/** The summary of a block without rows. */
 export const NO_SUMMARY: Summary = { rowBytesMax: 1, lists: [] };
 
 /** The summaries of a table, the lowest block first. */

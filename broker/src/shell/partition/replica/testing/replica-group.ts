@@ -57,7 +57,10 @@ export class ReplicaGroup {
   readonly #firstMembers: readonly number[];
   #isCut: (from: number, to: number) => boolean = () => false;
 
-  /** `spares`: further machines that are no members at first. `replicate`: for planted defects. */
+  /**
+   * `spares`: further machines that are no members at first. `replicate`: injects a bug into the replication, to prove that a test's checks
+   * find it.
+   */
   constructor(size: number, spares = 0, seed = 1, replicate?: Replicate) {
     this.#replicate = replicate;
     this.#seed = seed;
