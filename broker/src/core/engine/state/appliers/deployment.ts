@@ -1,4 +1,7 @@
-/** Appliers of deployed definitions, and of the commands that distribute them from partition 1 to the other partitions. */
+/**
+ * Appliers, which change the state as events say, for deployed definitions, and for the commands that distribute them from partition 1 to
+ * the other partitions.
+ */
 import type { Appliers } from './applier.ts';
 
 /** Appliers of PROCESS: versions of process definitions. */
@@ -12,13 +15,13 @@ export const processEvents: Appliers<'PROCESS'> = {
   DELETED: (state, record) => state.definitions.table.delete(record.key),
 };
 
-/** Appliers of DECISION. */
+/** Appliers of DECISION: versions of single DMN decisions. */
 export const decisionEvents: Appliers<'DECISION'> = {
   CREATED: (state, record) => state.decisions.table.put(record.key, { value: record.value }),
   DELETED: (state, record) => state.decisions.table.delete(record.key),
 };
 
-/** Appliers of DECISION_REQUIREMENTS. */
+/** Appliers of DECISION_REQUIREMENTS: versions of whole DMN files. */
 export const decisionRequirementsEvents: Appliers<'DECISION_REQUIREMENTS'> = {
   CREATED: (state, record) => state.decisions.requirements.put(record.key, { value: record.value }),
   DELETED: (state, record) => state.decisions.requirements.delete(record.key),
@@ -36,7 +39,10 @@ export const resourceEvents: Appliers<'RESOURCE'> = {
   DELETED: (state, record) => state.resources.delete(record.key),
 };
 
-/** Appliers of COMMAND_DISTRIBUTION: commands on their way to other partitions. */
+/**
+ * Appliers of COMMAND_DISTRIBUTION: commands on their way to other partitions. A command's row lists the partitions that have yet to
+ * acknowledge it, and `sent` has the command that was last sent to each, for retries.
+ */
 export const commandDistributionEvents: Appliers<'COMMAND_DISTRIBUTION'> = {
   STARTED: (state, record) => state.distributions.table.put(record.key, { value: record.value }),
   DISTRIBUTING: (state, record) =>

@@ -1,7 +1,8 @@
 /**
- * Appliers of FAILED_RUN. An enqueued job (a run) that ends as failed is kept as one row, so that it can be retried. KEPT copies its input,
- * checkpoint, journal of durable steps and unread messages into that row. A retry seals the row against further messages, and then replaces
- * it with a link to the new run.
+ * Appliers of FAILED_RUN. An enqueued job (a run) that ends as failed is kept as one row, so that it can be retried.
+ *
+ * KEPT copies its input, checkpoint, journal of durable steps and unread messages into that row. MAILED adds a message that arrives later.
+ * A retry closes the row to further messages (SEALED), and then replaces it with a link to the new run (LINKED).
  */
 import { documentOfVariables } from '../../../protocol/document.ts';
 import { NO_KEY } from '../../../protocol/key.ts';
@@ -55,6 +56,9 @@ export const failedRunEvents: Appliers<'FAILED_RUN'> = {
   ANSWERED: noStateChange,
 };
 
+/**
+ * Applies RUN SUPERSEDED: a later run has taken the id of this failed one. The row is "outdated" once such a run has completed or failed.
+ */
 export const supersedeFailedRun: Appliers<'RUN'>['SUPERSEDED'] = ({ failedRuns }, { key, value: { states } }) => {
   const run = failedRuns.ofRun(key)?.value;
   if (run !== undefined) failedRuns.replace(key, { ...run, isSuperseded: true, isOutdated: run.isOutdated || isOutdatedBy(states) });

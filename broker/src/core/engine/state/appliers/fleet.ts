@@ -5,9 +5,11 @@ export const fleetEvents: Appliers<'FLEET'> = {
   CHANGED(state, { key, value }) {
     state.fleet.change(value);
     state.partition.useKey(value.keyFloor);
-    // A removed cluster may have had this cluster's id. Its instances, with keys up to `keyFloor`, may have moved and still run elsewhere.
+    // A removed cluster may have had this cluster's id, so new keys begin above `keyFloor`. Its instances, with keys up to `keyFloor`, may
+    // have moved and still run elsewhere.
     if (value.keyFloor > 0) state.moves.noteMoved(value.keyFloor);
-    // Any cluster can become the home, which takes the deployments. Its definitions must then get higher keys than all earlier ones.
+    // Any cluster can become the "home", the one that takes the fleet's deployments. Its definitions must then get higher keys than all
+    // earlier ones. Partition 1 owns the definitions, and the others only note that they have this distributed command.
     if (state.ownsDefinitions) state.partition.useKey(value.knownRevision);
     else state.distributions.receive(key);
     const { versions } = state.definitions;

@@ -1,4 +1,9 @@
-/** The table of appliers, the functions that change the state for each kind of event. An event without an applier does not compile. */
+/**
+ * The table of appliers, the functions that change the state for each kind of event. An event without an applier does not compile.
+ *
+ * Each key is a value type, the subject of an event, and its members are the intents. An empty object means that the type has only
+ * commands. Most types are explained in the file that their appliers come from.
+ */
 
 import { compileLookup } from '../../../protocol/compile-lookup.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
@@ -59,6 +64,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   JOB_LIMIT_KEY: jobLimitKeyEvents,
   JOB_PERMIT: jobPermitEvents,
   JOB_LIMIT_USE: { INSPECTED: noStateChange },
+  // How often workers have given a job back, and whether it now waits at the end of its queue.
   JOB_GIVE_BACK: {
     COUNTED: (state, { key, value: { jobKey, count, goesLast } }) =>
       state.jobs.setGivenBack(jobKey, { count, place: goesLast ? key : jobKey }),
@@ -73,6 +79,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     CREATED: instanceCreated,
     JOINED: runJoined,
   },
+  // The engine has thrown while it processed an instance, which is then banned from further processing.
   ERROR: { CREATED: (state, record) => banFaulty(state, record.value.processInstanceKey, record.value.exceptionMessage) },
   PROCESS_INSTANCE_RESULT: {
     COMPLETED(state, { value, timestampMs }) {
@@ -105,6 +112,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   },
   INSTANCE_SUSPENSION: instanceSuspensionEvents,
   SUSPENSION: suspensionEvents,
+  // What has reached a suspended instance and waits for its resume, and the back pressure when too much does.
   HELD_COMMAND: deferredCommandEvents,
   FULL_QUEUE: fullQueueEvents,
   INSTANCE_MOVE: instanceMoveEvents,
@@ -147,6 +155,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
       if (value.rewritesHistory) state.erasures.add({ position: sourcePosition, atMs: timestampMs });
     },
   },
+  // The phases of adding and removing partitions, and of moving correlation keys to their new partitions (ROUTING).
   PARTITION_ADDITION: {
     ADDING: (state, { key, value }) => state.partition.putAddition({ value, distributionKey: key, isComplete: false }),
     ANNOUNCED(state, record) {
@@ -198,12 +207,14 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   FORWARDED_COMMAND: {},
   LINKED_CLUSTER: linkedClusterEvents,
   FLEET_DELIVERY: fleetDeliveryEvents,
+  // Reservations that keep a second enqueued job from taking an id.
   RUN_ID: {
     HELD: (state, { key, value }) => state.runIds.put(key, value.hold),
     RELEASED: (state, { key }) => state.runIds.delete(key),
     MIGRATED: (state, { value }) => state.runIds.migrate(value.keys),
     INHERITED: (state, { key, value }) => state.creations.setRunKey(key, value.hold.runKey),
   },
+  // The first answers to enqueue requests whose ids are deduplicated for at least a day.
   LASTING_REQUEST: {
     REMEMBERED: (state, { key, value }) => state.lastingRequests.table.put(key, value.answer),
     FORGOTTEN: (state, { value }) => state.lastingRequests.forget(value.keys),
@@ -213,6 +224,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
       for (const ages of state.requestAges) ages.expireMany(value.atMs);
     },
   },
+  // Backups and disaster recovery: restores, and the promotion of a standby cluster.
   TIMELINE: {
     CAUSES_NOTED: (state, { value }) => state.timeline.note(value.causes),
     RESTORED(state, { position, key, value }) {

@@ -1,6 +1,8 @@
 /**
- * Appliers of INSTANCE_MOVE, which takes a running instance to another partition. At the source, SEALED takes its rows out of their tables,
- * REFUSED puts them back, and MOVED drops the rest. At the target, ARRIVED puts them in; that answer or DECLINED is stored as the verdict.
+ * Appliers of INSTANCE_MOVE, which takes a running process instance to another partition.
+ *
+ * The source tracks each move in a "departure" row. SEALED takes the instance's rows out of their tables, REFUSED puts them back, and MOVED
+ * drops the rest. At the target, ARRIVED inserts the rows, and DECLINED does not. The target stores either answer as its "verdict".
  */
 import type { RecordOf } from '../../../protocol/record.ts';
 import { instanceRows } from '../../../protocol/values/instance-rows.ts';

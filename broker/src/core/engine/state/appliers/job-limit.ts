@@ -8,7 +8,7 @@ import { deleteBuckets, keyRevisionOf } from '../job-limits.ts';
 import type { State } from '../state.ts';
 import type { Appliers } from './applier.ts';
 
-/** Appliers of JOB_LIMIT. */
+/** Appliers of JOB_LIMIT: the limit of a job type is set, changed or removed. */
 export const jobLimitEvents: Appliers<'JOB_LIMIT'> = {
   CHANGED(state, record) {
     endRevision(state, record, record.value.keepsRate);
@@ -33,7 +33,7 @@ function endRevision(state: State, { key, value, timestampMs }: RecordOf<'JOB_LI
       state.permitPools.put({ bucket, shares: [], arrivalUs, isPooled: false }, timestampMs);
 }
 
-/** Appliers of JOB_LIMIT_KEY. */
+/** Appliers of JOB_LIMIT_KEY: existing jobs are assigned to their buckets. */
 export const jobLimitKeyEvents: Appliers<'JOB_LIMIT_KEY'> = {
   ASSIGNED({ jobs }, { value: { jobKeys, buckets } }) {
     for (const [index, key] of jobKeys.entries()) {
@@ -44,7 +44,10 @@ export const jobLimitKeyEvents: Appliers<'JOB_LIMIT_KEY'> = {
   },
 };
 
-/** Appliers of JOB_PERMIT. */
+/**
+ * Appliers of JOB_PERMIT. SENT, RECEIVED and REPEATED track the numbered messages between the lender and a partition. A holding is what one
+ * partition has of a bucket's permits, and a pool is the lender's account of a bucket.
+ */
 export const jobPermitEvents: Appliers<'JOB_PERMIT'> = {
   SENT: (state, { value, timestampMs }) => state.permitLinks.sent(value.partitionId, value.notes, timestampMs),
   RECEIVED: (state, { value, timestampMs }) =>

@@ -1,4 +1,4 @@
-/** Appliers of jobs, user tasks and incidents: they come, change and go. */
+/** Appliers, which change the state as events say, for jobs, user tasks and incidents. */
 
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
@@ -17,7 +17,10 @@ type Record = RecordOf<'JOB'>;
  */
 export const NO_CATCH_EVENT_FOUND = 'NO_CATCH_EVENT_FOUND';
 
-/** Appliers of JOB. */
+/**
+ * Appliers of JOB. The "open parts" of a job are output that it has emitted and that a new attempt would emit again. A retry discards them,
+ * and a checkpoint keeps them.
+ */
 export const jobEvents: Appliers<'JOB'> = {
   CREATED(state, record) {
     state.jobs.put(record.key, JOB_STATE_AFTER.CREATED(), record.value);
@@ -60,7 +63,7 @@ export const jobEvents: Appliers<'JOB'> = {
   UNPARKED: changeState,
 };
 
-/** Appliers of JOB_BATCH. */
+/** Appliers of JOB_BATCH: a batch of jobs is leased to a worker. */
 export const jobBatchEvents: Appliers<'JOB_BATCH'> = {
   ACTIVATED(state, record) {
     for (const key of record.value.jobKeys) {
@@ -109,7 +112,10 @@ function taskListenerDone(state: State, userTaskKey: number): void {
 
 type UserTaskRecord = RecordOf<'USER_TASK'>;
 
-/** Appliers of USER_TASK: tasks come, change in two steps with listeners in between, and go. */
+/**
+ * Appliers of USER_TASK. A change has two events, such as UPDATING and UPDATED, between which task listeners may correct or deny it. Until
+ * then, the changed value is the row's `draft`.
+ */
 export const userTaskEvents: Appliers<'USER_TASK'> = {
   CREATING(state, record) {
     state.userTasks.put(record.key, { state: 'CREATING', value: record.value, draft: record.value, listenersDone: 0 });

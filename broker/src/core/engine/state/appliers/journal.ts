@@ -1,6 +1,7 @@
 /**
  * Appliers of JOURNAL_ENTRY. A journal records the steps, sleeps, waits and calls of a job's handler as entries, so that a replay gets
- * their results again. An entry is opened, and settled when it has its result.
+ * their results again. An entry is opened, and settled when it has its result. Its `order` is positive once it has a place among the
+ * results. A fan-out is one call of many child jobs.
  */
 
 import { NO_KEY } from '../../../protocol/key.ts';

@@ -1,6 +1,6 @@
 /**
- * Appliers of LINKED_CLUSTER, what a partition knows of each other cluster of its fleet, and of FLEET_DELIVERY, the signals, messages and
- * starts that are on their way to one.
+ * Appliers for the dealings of a partition with the other clusters of its fleet, a group of clusters that share their deployments.
+ * LINKED_CLUSTER is what the partition knows of one such cluster.
  */
 import { countAttempt } from '../resending.ts';
 import type { Appliers } from './applier.ts';
@@ -15,6 +15,10 @@ export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {
   },
 };
 
+/**
+ * Appliers of FLEET_DELIVERY: a signal, a message or the start of an instance on its way to another cluster. The sender keeps it until it
+ * is acknowledged, and the receiver remembers it, to detect repeats.
+ */
 export const fleetDeliveryEvents: Appliers<'FLEET_DELIVERY'> = {
   QUEUED(state, { key, value }) {
     state.fleetDeliveries.table.put(key, { value, sent: undefined });

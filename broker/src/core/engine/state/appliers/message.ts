@@ -1,11 +1,17 @@
-/** Appliers of messages and of the subscriptions that wait for them. */
+/**
+ * Appliers, which change the state as events say, for BPMN messages and the subscriptions that wait for them.
+ *
+ * A message lives on the partition that its correlation key hashes to, which need not be that of the waiting instance. So a subscription
+ * has two rows: MESSAGE_SUBSCRIPTION on the message's partition, which offers messages, and PROCESS_MESSAGE_SUBSCRIPTION on the instance's
+ * partition, which accepts or rejects them.
+ */
 import type { RecordOf } from '../../../protocol/record.ts';
 import type { Value } from '../../../protocol/value-types.ts';
 import { countAttempt } from '../resending.ts';
 import type { State } from '../state.ts';
 import type { Appliers } from './applier.ts';
 
-/** Appliers of MESSAGE. A message that is sent again to another partition repeats SENDING. */
+/** Appliers of MESSAGE: buffered messages, and those that an instance throws to another partition. Each resend repeats SENDING. */
 export const messageEvents: Appliers<'MESSAGE'> = {
   PUBLISHED(state, record) {
     state.messages.table.put(record.key, { value: record.value, processIds: record.value.processIds });
@@ -20,7 +26,10 @@ export const messageEvents: Appliers<'MESSAGE'> = {
   SENT: (state, record) => state.messageDeliveries.table.delete(record.key),
 };
 
-/** Appliers of MESSAGE_SUBSCRIPTION. */
+/**
+ * Appliers of MESSAGE_SUBSCRIPTION. Closed subscriptions are remembered as "settled", so that a late request cannot open one again. All
+ * keys below a sender's `firstUnacknowledged` count as settled, and need no rows of their own.
+ */
 export const messageSubscriptionEvents: Appliers<'MESSAGE_SUBSCRIPTION'> = {
   CREATED(state, record) {
     state.messageSubscriptions.table.put(record.key, { value: record.value, state: 'CREATED', offer: undefined });
@@ -37,7 +46,7 @@ export const messageSubscriptionEvents: Appliers<'MESSAGE_SUBSCRIPTION'> = {
   },
   // The record has no key, as in Zeebe 8.6: the element and the message tell which one it is.
   REJECTED(state, { value }) {
-    // A shared message stays marked as given to the process, so that a job which has taken it does not get it again.
+    // A shared message goes to several jobs of one type. It stays marked as given, so that a job which has taken it does not get it again.
     if (!value.isShared) state.messages.uncorrelate(value.messageKey, value.bpmnProcessId);
     const key = state.messageSubscriptions.keyOf(value);
     const isOffered = key !== undefined && state.messageSubscriptions.get(key)?.value.messageKey === value.messageKey;
@@ -52,7 +61,8 @@ export const messageSubscriptionEvents: Appliers<'MESSAGE_SUBSCRIPTION'> = {
 
 function closeSubscription(state: State, key: number, value: Value<'MESSAGE_SUBSCRIPTION'>): void {
   state.messageSubscriptions.table.delete(key);
-  // After a change of the routing, no new requests come by way of the former partition. So only closings can advance what is settled.
+  // After the number of partitions has changed, no new requests come by way of the partition that was asked first. So only closings can
+  // advance that partition's mark of settled keys.
   if (value.askedPartitionId > 0) state.settledSubscriptions.settleBefore(value);
   state.settledSubscriptions.add(value);
 }
@@ -100,8 +110,8 @@ export const messageStartEventSubscriptionEvents: Appliers<'MESSAGE_START_EVENT_
 };
 
 /**
- * Appliers of MESSAGE_START_LOCK: locks of instances of other partitions, and locks on other partitions that an
- * instance of this one releases.
+ * Appliers of MESSAGE_START_LOCK, for a lock whose correlation key belongs to another partition than its instance. LEFT and TAKEN move such
+ * a lock. When the instance ends, its partition sends the release (RELEASING) until that is acknowledged.
  */
 export const messageStartLockEvents: Appliers<'MESSAGE_START_LOCK'> = {
   TAKEN: (state, record) => state.messageStarts.locks.put(record.key, record.value),
@@ -114,7 +124,10 @@ export const messageStartLockEvents: Appliers<'MESSAGE_START_LOCK'> = {
   ACKNOWLEDGED: (state, record) => state.messageTransfers.releases.delete(record.key),
 };
 
-/** Appliers of MESSAGE_TRANSFER. A slice that is sent again repeats its event. */
+/**
+ * Appliers of MESSAGE_TRANSFER. After the number of partitions has changed, messages, subscriptions and locks go to their new partitions in
+ * numbered slices. A slice that is sent again repeats its event.
+ */
 export const messageTransferEvents: Appliers<'MESSAGE_TRANSFER'> = {
   SENDING(state, { value, timestampMs }) {
     const before = state.messageTransfers.sent;

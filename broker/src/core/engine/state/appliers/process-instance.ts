@@ -1,6 +1,6 @@
 /**
- * Appliers of PROCESS_INSTANCE and VARIABLE: element instances and their variables come, change and
- * go.
+ * Appliers, which change the state as events say, for the life cycle of BPMN element instances and for their variables. A process instance
+ * is itself an element instance, the one without a flow scope. A "run" is an enqueued job, which is an instance with one task.
  */
 
 import { documentOfVariables } from '../../../protocol/document.ts';
@@ -20,7 +20,7 @@ import { type Appliers, noStateChange } from './applier.ts';
 
 type Record = RecordOf<'PROCESS_INSTANCE'>;
 
-/** Appliers of PROCESS_INSTANCE: element instances come, change and go. */
+/** Appliers of PROCESS_INSTANCE: an element instance gets a row when it activates, changes its phase, and loses the row when it ends. */
 export const processInstanceEvents: Appliers<'PROCESS_INSTANCE'> = {
   SEQUENCE_FLOW_TAKEN(state, record) {
     const { flowScopeKey, elementId, targetElementId } = record.value;
@@ -87,7 +87,8 @@ function newRow(state: State, record: Record): ElementInstanceRow {
 }
 
 /**
- * The start time that decides which early messages an instance gets. 0 for an enqueued job that nothing has called: its job has the time.
+ * The start time that decides which early messages an instance gets: those without a time to live that were published while it ran, but
+ * before it subscribed. 0 for an enqueued job that nothing has called, because its job row has the time.
  */
 function startOfProcess(state: State, { value, timestampMs }: Record): number {
   const calling = state.elements.get(value.parentElementInstanceKey);
@@ -96,7 +97,10 @@ function startOfProcess(state: State, { value, timestampMs }: Record): number {
   return definition === undefined || isJobDefinition(definition.value) ? 0 : timestampMs;
 }
 
-/** Applies PROCESS_INSTANCE_CREATION CREATED. */
+/**
+ * Applies PROCESS_INSTANCE_CREATION CREATED: stores how the instance was created, and remembers the request id for deduplication, unless
+ * the reservation of the run's id already does.
+ */
 export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
   const { value } = record;
   if (!value.isCalled) state.failedRuns.supersede(idOfCreation(value));
@@ -106,7 +110,7 @@ export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INST
   if (!isNoted) (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
 }
 
-/** Applies PROCESS_INSTANCE_CREATION JOINED. */
+/** Applies PROCESS_INSTANCE_CREATION JOINED, which creates no instance: it remembers that an enqueue request belongs to an existing run. */
 export function runJoined(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
   const { enqueued } = record.value;
   if (enqueued.latestWins) state.creations.setOptions(counterOfKey(enqueued.runKey), enqueued);
@@ -194,7 +198,7 @@ function leaveScope(state: State, record: Record): void {
   state.elements.change(body.key, { loop });
 }
 
-/** Appliers of VARIABLE. */
+/** Appliers of VARIABLE: the variables of a scope are set and deleted. */
 export const variableEvents: Appliers<'VARIABLE'> = {
   CREATED: putVariable,
   UPDATED: putVariable,

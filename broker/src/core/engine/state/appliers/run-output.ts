@@ -2,7 +2,7 @@
  * Appliers of RUN_OUTPUT, the stream of items that handlers emit, and of the progress that its readers get with it.
  *
  * Each process instance with output has a head row. That lists the writers, the leases that have emitted, and the parts, each of which is
- * the output of one try of a step. A discard is an item that tells readers to drop a part.
+ * the output of one try of a step. If that code runs again, the part is void, and a "discard" item tells readers to drop it.
  */
 
 import { isJobDefinition } from '../../../protocol/job-definition.ts';

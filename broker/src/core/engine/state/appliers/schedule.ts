@@ -1,4 +1,7 @@
-/** Appliers of SCHEDULE. CHANGED stores the settings and the progress of a schedule, ADVANCED only the progress. */
+/**
+ * Appliers of SCHEDULE. A schedule starts a job or a process at set times. CHANGED stores the settings and the progress of a schedule,
+ * ADVANCED only the progress.
+ */
 import { type Appliers, noStateChange } from './applier.ts';
 
 export const scheduleEvents: Appliers<'SCHEDULE'> = {

@@ -1,16 +1,22 @@
-/** Appliers of suspensions and of deferred commands (HELD_COMMAND): what has reached a suspended instance, and waits for its resume. */
+/**
+ * Appliers, which change the state as events say, for suspensions: pauses of a process instance, a process or a job type. What reaches a
+ * suspended instance is deferred in that instance's queue until it is resumed. When the queue is full, senders get back pressure.
+ */
 import type { Value } from '../../../protocol/value-types.ts';
 import type { State } from '../state.ts';
 import { suspensionId } from '../suspensions.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
-/** Appliers of INSTANCE_SUSPENSION. */
+/** Appliers of INSTANCE_SUSPENSION: the pause of one process instance, with all that it has called. */
 export const instanceSuspensionEvents: Appliers<'INSTANCE_SUSPENSION'> = {
   SUSPENDED: (state, { key, value }) => state.suspensions.table.put(suspensionId(value), { key, value }),
   RESUMED: (state, { value }) => state.suspensions.table.delete(suspensionId(value)),
 };
 
-/** Appliers of SUSPENSION. A receiver also notes that it has processed the distributed command. */
+/**
+ * Appliers of SUSPENSION: the pause of a whole process or job type. Partition 1 distributes it. Each other partition also notes that it has
+ * processed that command, so that a repeat does nothing.
+ */
 export const suspensionEvents: Appliers<'SUSPENSION'> = {
   SUSPENDED(state, { key, value }) {
     state.suspensions.table.put(suspensionId(value), { key, value });
@@ -22,7 +28,10 @@ export const suspensionEvents: Appliers<'SUSPENSION'> = {
   },
 };
 
-/** Appliers of HELD_COMMAND. */
+/**
+ * Appliers of HELD_COMMAND, the stored name of a deferred command. DISCARDED and RETURNED only inform readers of the log: the element that
+ * a deferred signal or message was for has ended, so the signal is dropped, or the message published again.
+ */
 export const deferredCommandEvents: Appliers<'HELD_COMMAND'> = {
   HELD(state, { key, value }) {
     if (!state.suspensions.deferred.has(key)) setAside(state, value);
@@ -36,7 +45,10 @@ export const deferredCommandEvents: Appliers<'HELD_COMMAND'> = {
   RETURNED: noStateChange,
 };
 
-/** Appliers of FULL_QUEUE. */
+/**
+ * Appliers of FULL_QUEUE: back pressure. A suspended instance has too many deferred events, so this partition refuses the message or signal
+ * that the instance waits for, from NOTED until CLEARED.
+ */
 export const fullQueueEvents: Appliers<'FULL_QUEUE'> = {
   NOTED: (state, { key, value, timestampMs }) => state.fullQueues.table.put(key, { value, notedAtMs: timestampMs }),
   CLEARED: (state, { key }) => state.fullQueues.table.delete(key),

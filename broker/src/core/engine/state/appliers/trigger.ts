@@ -1,12 +1,15 @@
-/** Appliers of the triggers of BPMN events other than messages: timers, signals, conditions and compensation. */
+/**
+ * Appliers, which change the state as events say, for the triggers of BPMN events other than messages: timers, signals, conditions and
+ * compensation.
+ */
 import type { RecordOf } from '../../../protocol/record.ts';
 import { countAttempt } from '../resending.ts';
 import type { State } from '../state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
 /**
- * Appliers of PROCESS_EVENT: triggers on their way. An interrupting event sub-process closes its
- * scope to everything else at once.
+ * Appliers of PROCESS_EVENT: triggers that have occurred and are not handled yet. An interrupting event sub-process closes its scope to
+ * everything else at once.
  */
 export const processEventEvents: Appliers<'PROCESS_EVENT'> = {
   TRIGGERING(state, record) {
@@ -29,7 +32,7 @@ function startsProcess(state: State, record: RecordOf<'PROCESS_EVENT'>): boolean
   return processInstanceKey >= 0 && state.elements.get(processInstanceKey) === undefined;
 }
 
-/** Appliers of TIMER. */
+/** Appliers of TIMER: a timer has a row until it fires or is canceled. */
 export const timerEvents: Appliers<'TIMER'> = {
   CREATED: (state, record) => state.timers.table.put(record.key, { value: record.value }),
   TRIGGERED: (state, record) => state.timers.table.delete(record.key),
@@ -37,7 +40,10 @@ export const timerEvents: Appliers<'TIMER'> = {
   MIGRATED: (state, record) => state.timers.table.put(record.key, { value: record.value }),
 };
 
-/** Appliers of SIGNAL. */
+/**
+ * Appliers of SIGNAL. The partition that broadcasts a signal keeps it until all others (`deliverTo`) have acknowledged it. A receiver
+ * remembers the sender's key (`sourceKey`), to detect repeats.
+ */
 export const signalEvents: Appliers<'SIGNAL'> = {
   BROADCASTED(state, record) {
     const { sourceKey, deliverTo } = record.value;
@@ -58,7 +64,7 @@ export const signalEvents: Appliers<'SIGNAL'> = {
   },
 };
 
-/** Appliers of SIGNAL_SUBSCRIPTION. */
+/** Appliers of SIGNAL_SUBSCRIPTION: an element instance or a process definition that waits for a signal. */
 export const signalSubscriptionEvents: Appliers<'SIGNAL_SUBSCRIPTION'> = {
   CREATED: (state, record) => state.signalSubscriptions.table.put(record.key, { value: record.value }),
   DELETED: (state, record) => state.signalSubscriptions.table.delete(record.key),
