@@ -88,7 +88,8 @@ impl Session {
 
     /// Waits for a handler that was told to stop, and reports what the reason demands.
     async fn end_stopped(self: Arc<Self>, claim: Arc<Claim>, clones: WeakSignal, reason: StopReason) {
-        // A timeout is enforced from here only when its grace period is over already.
+        // A handler notices its timeout through its signal. The periodic check of held jobs calls `stop` for it only after the grace
+        // period, so no second one is given.
         let grace = if reason == StopReason::Timeout { Duration::ZERO } else { STOP_GRACE };
         if !clones.dropped_within(grace).await {
             self.abandon(&claim, reason, clones);

@@ -50,7 +50,7 @@ export interface PeersOptions {
   readonly secret?: string | undefined;
   /** With credentials, all connections use TLS, and each side checks the certificate of the other. */
   readonly credentials?: Credentials | undefined;
-  /** Members may be silent so many times longer. Default 1. */
+  /** Multiplies the time for which a member may be silent, for slow links. Default 1. */
   readonly timeoutFactor?: number;
   readonly log: Logger;
 }
@@ -87,7 +87,8 @@ export class ConnectedPeers implements Peers {
   readonly #waiting = new Map<string, { readonly topic: Topic; readonly payload: Uint8Array }>();
   #refusal: string | undefined;
   /**
-   * The first member whose log samples contradict this member's. If a second one does, this member's data counts as foreign ("outvoted").
+   * The first member whose log samples (checksums of a few batches) contradict this member's. If a second one does, this member's data
+   * counts as foreign ("outvoted").
    */
   #firstDifferent: string | undefined;
   #isOutvoted = false;

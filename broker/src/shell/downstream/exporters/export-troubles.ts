@@ -1,9 +1,12 @@
-/** Why an exporter is failing, for each partition, and since when. */
+/** Tracks why an exporter, which sends the log's records to a target such as a database, is failing: for each partition, and since when. */
 import type { Clock } from '../../platform/clock.ts';
 
 /**
- * What has failed. Success at one stage ends the trouble of that stage and of those before it, not of later ones: a
- * target that opens and then refuses every batch is failing all the time.
+ * What has failed: opening the target (`open`), sending it a batch (`export`), or getting ahead (`progress`), which succeeds only when the
+ * exported position advances or has caught up with the log.
+ *
+ * Success at one stage ends the trouble of that stage and of those before it, not of later ones: a target that opens and then refuses every
+ * batch is failing all the time.
  */
 const STAGES = ['open', 'export', 'progress'] as const;
 export type Stage = (typeof STAGES)[number];
@@ -11,7 +14,10 @@ export type Stage = (typeof STAGES)[number];
 export interface Trouble {
   readonly stage: Stage;
   readonly reason: string;
-  /** The target's data does not come from this log, so it must not answer queries. */
+  /**
+   * The target must not answer queries for this partition, although it may be reachable. For example, it has the records of another
+   * cluster, could not be filled from the state, or is a database with an unfit encoding.
+   */
   readonly isRefusal?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The requests that the Kafka exporter sends, each with a time limit. Only this file uses the client library ("the package" below). */
+/** The requests that the Kafka exporter sends, each with a time limit. They go through `@platformatic/kafka` ("the package" below). */
 import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Base, BaseOptions, ConnectionPool } from '@platformatic/kafka';
@@ -22,7 +22,7 @@ const [EARLIEST, LATEST] = [-2n, -1n];
 const ALL_REPLICAS = -1;
 const DEFAULT_PORT = 9092;
 
-/** For one partition of the broker: a producer numbers its messages, so two partitions cannot share one. */
+/** For one Millrace partition: a producer numbers its messages, so two partitions cannot share one. */
 export class KafkaConnections implements KafkaClient {
   readonly #settings: KafkaSettings;
   readonly #log: ExporterLog;
@@ -168,7 +168,8 @@ export class KafkaConnections implements KafkaClient {
 
   /**
    * Moves the next address to the front. The package tries another address only if it cannot connect, and a frozen server accepts
-   * connections. The addresses are changed in place, because the producer must be kept: Kafka recognizes a repeated batch by its id.
+   * connections. The addresses are changed in place, because the producer must be kept: Kafka recognizes a repeated batch by the producer's
+   * id.
    */
   #rotateAddresses(): void {
     const before = this.#addresses.map((address) => ({ ...address }));

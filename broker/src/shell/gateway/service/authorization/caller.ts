@@ -1,4 +1,7 @@
-/** An authenticated caller and the access rules that apply to them. This is the only place that decides who may do what. */
+/**
+ * An authenticated caller and the access rules that apply to them. It works out whether, and for which tenants and processes, they may use
+ * an operation. Some operations add checks of their own, such as erasures and a person's user tasks.
+ */
 
 import { status } from '../../../../core/protocol/status.ts';
 import type { VisiblePart } from '../../../downstream/read-model/queries.ts';
@@ -111,6 +114,7 @@ export class Caller {
   }
 
   #parts(needed: readonly Requirement[]): readonly VisiblePart[] {
+    // An `open` operation needs nothing, `identify` only a known caller, and `anyRule` a caller with at least one rule.
     if (needed.includes('open') || needed.includes('identify') || (needed.includes('anyRule') && this.rules.length > 0)) return [{}];
     const allowing = this.rules.filter(({ may }) => may.some((permission) => needed.includes(permission)));
     return allowing.map(({ tenants, processes }) => ({ tenantIds: tenants, processIds: processes }));

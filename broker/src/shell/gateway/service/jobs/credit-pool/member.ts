@@ -88,7 +88,10 @@ export class Member<Source extends JobTarget = JobSource> {
     return (this.held + this.reserved * this.membership.weight) / this.membership.share;
   }
 
-  /** Whether jobs are known to wait for which no credit is set aside. */
+  /**
+   * Whether some partition is known to have waiting jobs for which no credit is set aside. They are older than any new job, so the pool
+   * should not offer credits to other partitions first.
+   */
   get hasOlderJobs(): boolean {
     return this.#order?.next !== undefined;
   }
