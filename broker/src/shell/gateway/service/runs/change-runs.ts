@@ -27,10 +27,10 @@ export interface Done {
 }
 
 /** Changes the runs of a page in growing slices, and stops when the time is over, because the cost of a run is not known in advance. */
-export async function changePage(
-  { runs, nextPageToken, tokenBehind, atOnce = runs.length }: RunPage,
+export async function changePage<R>(
+  { runs, nextPageToken, tokenBehind, atOnce = runs.length }: RunPage<R>,
   { clock }: ServiceContext,
-  change: (slice: RunPage['runs']) => Promise<Done | Refusal>,
+  change: (slice: readonly R[]) => Promise<Done | Refusal>,
 ): Promise<(Done & { readonly nextPageToken: string }) | Refusal> {
   const done = { count: 0, skipped: 0 };
   const startMs = clock.monotonicMs();

@@ -223,13 +223,13 @@ export async function retryRuns(
   const rest = page.tokenAt(page.runs[runs.length]) || (hasHistory(context) ? NO_CURSOR : '');
   const nextPageToken = rest && [rest, ...lastKeys].join(' ');
   if (runs.length === 0 && rest === NO_CURSOR) return await inHistory(nextPageToken);
-  const sequences = sequencesOf(runs.map(({ key, view }) => ({ processInstanceKey: key, businessId: view.businessId || null })));
-  const done = await changeEach(
-    sequences,
-    RETRIED_SLOWLY.atOnce,
-    async (run) => (await retryKept(run.processInstanceKey, fromStep, context, requester)) ?? false,
+  const named = runs.map(({ key, view }, at) => ({ processInstanceKey: key, businessId: view.businessId || null, next: runs[at + 1] }));
+  const tokenBehind = (slice: readonly (typeof named)[number][]): Promise<string> =>
+    Promise.resolve([page.tokenAt(slice.at(-1)?.next), ...lastKeys].join(' '));
+  const { atOnce } = RETRIED_SLOWLY;
+  return await changePage({ runs: named, nextPageToken, tokenBehind, atOnce }, context, (slice) =>
+    changeEach(sequencesOf(slice), atOnce, async (run) => (await retryKept(run.processInstanceKey, fromStep, context, requester)) ?? false),
   );
-  return isProblem(done) ? done : { ...done, nextPageToken };
 }
 
 /** Undefined: the state does not keep the run. */

@@ -25,11 +25,11 @@ const KEYS_OF_LIST = '= ';
 const ARRIVALS_CHECKED_MAX = 10_000;
 type Run = Item<'runs'>;
 
-export interface RunPage {
-  readonly runs: readonly Run[];
+export interface RunPage<R = Run> {
+  readonly runs: readonly R[];
   readonly nextPageToken: string;
   /** Returns the token that continues after some of the runs. Without it, the page cannot be cut short. */
-  readonly tokenBehind?: (runs: readonly Run[]) => Promise<string | Refusal>;
+  readonly tokenBehind?: (runs: readonly R[]) => Promise<string | Refusal>;
   /** Set if only so many of the runs may be changed together. */
   readonly atOnce?: number;
   /** An earlier page may have had them under their former keys. */
