@@ -81,7 +81,7 @@ func CallWith[In, Out any](
 		return *new(Out), err
 	}
 	if r.old != nil {
-		// The handler of an old journal waits for such a child.
+		// An earlier SDK release began this journal. Its handler expects a child without attempts to get an incident, and waits for it.
 		job.Options.OnExhausted = cmp.Or(job.Options.OnExhausted, millrace.ExhaustedIncident)
 	}
 	return callEntry[Out](ctx, name, input, options.entry(job.Type, job.Options))

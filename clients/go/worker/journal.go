@@ -47,12 +47,15 @@ func (k entryKey) String() string {
 }
 
 // A journal is the worker's copy of the broker's record of a job's steps, sleeps, waits and calls. An entry is open until its result is
-// known, and then settled. All executions of the handler within one delivery of the job share the copy.
+// known, and then settled. All executions (calls) of the handler within one delivery of the job share the copy.
+//
+// A job that only waits is "parked": its lease ends, and the broker delivers it again when an entry settles. An "old" journal has format 0,
+// because an earlier SDK release began it. An "undo" is the compensation of a step, and a "codec" encrypts (seals) or offloads values.
 type journal struct {
 	held *heldJob
-	// writing is locked during a write, and before mu.
+	// writing is locked during a write. Lock it before mu.
 	writing sync.Mutex
-	// mu also guards the runs. It is locked before the session.
+	// mu also guards the executions that share this journal. Lock it before the session's mutex.
 	mu        sync.Mutex
 	settled   []*millracepb.JournalEntry
 	positions map[entryKey]int
@@ -63,7 +66,7 @@ type journal struct {
 	// format is that of its first entry. It never changes.
 	format     uint32
 	hasEntries bool
-	// state is the header of the delivery stateOf.
+	// state caches the journal that was parsed from the header of the delivery stateOf.
 	state     *millracepb.JournalState
 	stateOf   *gatewaypb.ActivatedJob
 	isUndoing bool
@@ -71,11 +74,11 @@ type journal struct {
 	delivery *gatewaypb.ActivatedJob
 }
 
-// openJournal returns that of the job.
+// openJournal returns the job's journal, which it makes on first use.
 func (h *heldJob) openJournal() *journal {
 	if h.journal.Load() == nil {
 		j := &journal{held: h, positions: map[entryKey]int{}, format: format.Current}
-		// readHeader refuses one that cannot be read.
+		// An unreadable header is ignored here, and reported by readHeader.
 		if state, err := j.stateAt(h.wire); err == nil && hasEntries(state) {
 			j.format, j.hasEntries = state.GetEdition(), true
 		}
@@ -107,7 +110,7 @@ func hasEntries(state *millracepb.JournalState) bool {
 	return state.Edition != nil || len(state.Settled)+len(state.Open.GetEntries()) > 0
 }
 
-// position returns that of a settled entry, or -1.
+// position returns the index of an entry among the settled ones, or -1.
 func (j *journal) position(key entryKey) int {
 	if position, isSettled := j.positions[key]; isSettled {
 		return position
@@ -137,11 +140,11 @@ func (j *journal) readHeader() error {
 		return err
 	}
 	if hasEntries(state) && state.GetEdition() != j.format {
-		// Another worker has written the first entry meanwhile.
+		// Another worker has written the first entry meanwhile, in the other format.
 		return errReplay
 	}
 	j.hasEntries = j.hasEntries || hasEntries(state)
-	// The codec changes the entries, so they are read only once.
+	// The codec decodes the entries in place, so the cached state must not be used again.
 	j.stateOf = nil
 	if err = j.add(state.Settled); err != nil {
 		return err
@@ -207,7 +210,7 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 	h.output.Load().flush()
 	if request.Park || request.HandBack != nil || h.hasStepCheckpoint.Load() {
 		h.reporter.Load().flush()
-		// A checkpoint needs the lease, and that of a step must not outlast its entry.
+		// Wait for a checkpoint that is being saved. It needs the lease, and the broker discards that of a step at the step's entry.
 		h.progress.Lock()
 		defer h.progress.Unlock()
 	}
@@ -257,7 +260,7 @@ func partsOf(request *millracepb.WriteJournalRequest) []*millracepb.WriteJournal
 		}
 		part.Entries, size = append(part.Entries, entry), size+more
 		if entry.CallAll != nil {
-			// A request has one part of a fan-out.
+			// A request may have only one part of a CallAll, so this one counts as full.
 			size = partBytesMax
 		}
 	}

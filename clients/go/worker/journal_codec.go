@@ -1,5 +1,6 @@
-// Encodes and decodes the names and error messages of journal entries with the job's codec. A name with a sealed value gets an alias, and
-// the true name is sealed in the value of a step.
+// Encodes and decodes the names and error messages in a job's journal, the broker's record of its durable steps, sleeps, waits and calls.
+// The job's codec seals (encrypts) sensitive values. If an entry's name contains such a value, the broker gets an alias instead, and the
+// true name is stored encrypted in the value of a step.
 
 package worker
 
@@ -13,8 +14,8 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
-// holderOccurrence marks an extra step that holds the sealed name of a sleep, wait or call, which has no value of its own for that. No
-// handler counts so far, because a journal has fewer entries.
+// holderOccurrence marks an extra step that holds the sealed name of a sleep, wait or call, which has no value of its own for that. An
+// occurrence counts the uses of a name, and no handler reaches this number, because a journal has fewer entries.
 const holderOccurrence = 1_000_000
 
 // hidden returns copies of new entries as the broker gets them.
@@ -43,7 +44,8 @@ func (h *heldJob) hiddenEntry(ctx context.Context, entry *millracepb.NewEntry) (
 	return hide(ctx)
 }
 
-// hideMarks gives marks the names that the entries of their steps will have.
+// hideMarks encodes the names in marks, which tell the broker that a step has started or failed. Each gets the name that the step's entry
+// will have.
 func (h *heldJob) hideMarks(ctx context.Context, marks *millracepb.StepMarks) error {
 	if h.codec == nil {
 		return nil
@@ -58,7 +60,7 @@ func (h *heldJob) hideMarks(ctx context.Context, marks *millracepb.StepMarks) er
 	return nil
 }
 
-// hide changes an entry, and returns it behind the step that holds its name, if it needs one.
+// hide encodes an entry in place. If an extra step must hold its name, it returns that step before the entry.
 func (c *jobCodec) hide(ctx context.Context, entry *millracepb.NewEntry) ([]*millracepb.NewEntry, error) {
 	step, wait := entry.GetStep(), entry.GetWait()
 	if wait != nil {
@@ -71,7 +73,7 @@ func (c *jobCodec) hide(ctx context.Context, entry *millracepb.NewEntry) ([]*mil
 		return nil, err
 	}
 	if entry.Undo != nil || entry.Restart != nil {
-		// The broker knows these names.
+		// The broker must recognize these entries, so their fixed names stay.
 		return []*millracepb.NewEntry{entry}, nil
 	}
 	if step != nil {
@@ -91,7 +93,7 @@ func (c *jobCodec) hide(ctx context.Context, entry *millracepb.NewEntry) ([]*mil
 	return []*millracepb.NewEntry{{Name: texts.Name, Occurrence: holderOccurrence, Kind: holder}, entry}, err
 }
 
-// reveal gives a settled entry the name and the message that its handler knows.
+// reveal decodes an entry from the broker in place, so that it has the name and the message that the handler knows.
 func (h *heldJob) reveal(entry *millracepb.JournalEntry) error {
 	if h.codec == nil {
 		return nil

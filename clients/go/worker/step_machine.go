@@ -1,9 +1,14 @@
-// Drives one execution (one call) of a handler over the journal of its job. The handler's steps, sleeps, waits and calls arrive here as
-// requests. A request whose entry has settled gets that entry, in the order of the journal, so that each replay goes the same way. The
-// others are written to the broker or, if they are steps, run.
+// The step machine: drives one execution (one call) of a handler over its job's journal, the broker's record of the handler's steps,
+// sleeps, waits and calls. These arrive here as requests. If a request's entry has "settled" (its result is known), the handler gets that
+// result, in the order of the journal, so that each replay goes the same way. Other requests are written to the broker or, if they are
+// steps, run. A job that only waits is "parked": its lease ends, and the broker delivers it again when an entry settles.
 //
-// Only one goroutine of the handler runs at a time: it "has the turn". The machine acts only while none has, one action at a time, and with
-// the journal locked. The rules are in docs/reference/steps.md, "Rules".
+// If the handler does not ask for every recorded entry, its code has changed. It is "unfit", and the run is handed back to the broker for
+// another worker. An "undo" is the compensation of a step, which runs if the run is canceled or fails for good. A "patch" (Patched) guards
+// a change of the code. isDry is set by CheckReplay, which starts and writes nothing.
+//
+// Only one goroutine of the handler (a branch) runs at a time: it "has the turn". The machine acts only while none has, one action at a
+// time, and with the journal locked. The rules are in docs/reference/steps.md, "Rules".
 
 package worker
 
@@ -57,7 +62,7 @@ type execution struct {
 	cancel  context.CancelFunc
 	counts  map[entryKey]uint32
 	undos   undos
-	// old is nil unless the journal has format 0.
+	// old is nil except for an "old journal", which an earlier SDK release has begun in format 0, and whose rules differ.
 	old *oldJournal
 	// isLive: the handler has got past the entries that earlier executions have recorded. It needs no lock.
 	isLive atomic.Bool
@@ -67,8 +72,8 @@ type execution struct {
 	// waiting are the requests whose entries have not settled. fresh are those that the journal lacks, and that have not begun.
 	waiting map[entryKey]*request
 	fresh   []*request
-	// marked are steps with an undo. They start once the broker has confirmed their start mark, which tells it that they may have had an
-	// effect. running are the steps whose code runs.
+	// marked are steps with an undo that are about to start. The broker must first confirm a "start mark" for each, so that it knows of a
+	// possible effect even if no result ever arrives. running are the steps whose code runs.
 	marked  []*request
 	running map[*request]bool
 	// ready are the requests whose entries have settled, in that order.
@@ -84,7 +89,8 @@ type execution struct {
 	// abandoned are the messages that an open wait may take although nobody waits for it.
 	abandoned map[string]bool
 	// isOpen: the journal has been read. isBusy: a write is under way, or the undos. needsReplay: the next step must begin in a new
-	// execution. seesCheckpoint: the handler's variables may hold a checkpoint of a step, which the next step must not see.
+	// execution. seesCheckpoint: the handler's variables may hold a checkpoint (saved progress) of a step, which the next step must not
+	// see.
 	isOpen, isUndoing, isBusy, needsReplay, seesCheckpoint bool
 	askAt                                                  time.Time
 	timer                                                  *time.Timer
@@ -277,7 +283,8 @@ func (r *execution) handOver() {
 	if isLast {
 		r.isLive.Store(true)
 	}
-	// A fan-out that the end of the run has stopped is in the journal only for its undo. The handler goes on waiting for it.
+	// A CallAll that was cut short by the end of the run has an entry only so that its finished children can be undone. The handler goes on
+	// waiting for it.
 	isOnlyForUndo := r.isUndoing && entry.FanOut != nil && entry.Failure != nil
 	if !q.branch.isStopped && !isOnlyForUndo {
 		q.result = entry
@@ -334,7 +341,7 @@ func (r *execution) begin() bool {
 
 func (r *execution) start(steps []*request) {
 	r.isLive.Store(true)
-	// In an old journal, a checkpoint outlasts its step.
+	// A checkpoint belongs to the step that runs alone, and is discarded when that step ends. An old journal has no such checkpoints.
 	if r.journal.held.loneStep.Store(nil); len(r.waiting) == 1 && r.old == nil {
 		r.journal.held.loneStep.Store(steps[0])
 	}

@@ -1,5 +1,6 @@
-// The errors with which the worker itself ends an execution, after a mistake of the handler or when its code does not match the journal.
-// They neither end nor undo the run, so that a bad release does no lasting harm.
+// The errors with which the worker itself ends an execution (one call) of a handler with durable steps: after a mistake of the handler, or
+// when its code does not match the job's journal, the broker's record of its earlier steps. They neither end the run (the enqueued job) nor
+// start its undos (compensations), so the run can continue once a bad release is fixed.
 
 package worker
 
@@ -15,9 +16,9 @@ import (
 
 var (
 	errReturned = errors.New("the handler has returned, so it can make no further step")
-	// errReplay ends a run as a shutdown does, so its job is given back.
+	// errReplay ends an execution as a shutdown does, so its job is given back and the handler runs again from the top.
 	errReplay = fmt.Errorf("the handler must be replayed, so the job is given back as when %w", ErrClosing)
-	// errHalted is [Interrupted], so that a handler compensates for nothing when the worker has ended its run.
+	// errHalted satisfies [Interrupted], so that a handler does not take it for a failure that needs a clean-up.
 	errHalted = errors.New("the worker has ended this run of the handler")
 )
 
@@ -34,12 +35,13 @@ func checkFailure(format string, values ...any) *Failure {
 	return &Failure{Err: checkError{fmt.Errorf(format, values...)}, Retries: new(int32)}
 }
 
-// An unfitError is a checkError that a worker with other code may not have. The run is handed back.
+// An unfitError is a checkError that a worker with other code may not have. The run is handed back: the broker offers it to other workers,
+// which uses no attempt.
 type unfitError struct{ error }
 
 func (e unfitError) Unwrap() error { return checkError(e) }
 
-// refusal raises an incident that undoes nothing, unless a store has failed that may answer the next time.
+// refusal raises an incident that undoes nothing, unless the problem may pass, as when a codec's object store is unavailable.
 func refusal(err error) error {
 	if err == errReplay || err == errNoJournal || variables.MayPass(err) {
 		return valueFailure(err)
@@ -71,8 +73,8 @@ func (h *heldJob) giveUp() {
 }
 
 // mustStayOpen reports whether an error that has used up the attempts raises an incident instead of ending the run. That is so if it may be
-// a bug of a new release: the replay had not reached the end of the journal, or steps would be undone for it. An old journal is undone all
-// the same, as its handler expects.
+// a bug of a new release: the replay had not reached the end of the journal, or steps would be undone for it. A run that an earlier SDK
+// release has begun is undone all the same, as its handler expects.
 func (h *heldJob) mustStayOpen(job *Job, err error) bool {
 	if typeOf(err) == permanentType || errors.As(err, new(*StepError)) {
 		return false
@@ -95,8 +97,8 @@ func (a *attempt) progressOf(job *Job) (hasUnread, hasUndos bool) {
 	return len(e.unasked()) > 0, e.journal.hasWorkToUndo()
 }
 
-// unreadable returns the failure for an input that this worker cannot read. If the run has begun, another version of the worker has read
-// it, or one with the codec can go on, so the run gets an incident and does not end.
+// unreadable returns the failure for an input that this worker cannot read. If the journal has unread entries, another worker could read
+// the input. If a codec is missing, a worker with it can go on, so no step must be undone. Both cases raise an incident.
 func (j *Job) unreadable(err error, needsCodec bool) error {
 	if hasUnread, hasUndos := j.attempt.progressOf(j); hasUnread || (needsCodec && hasUndos) {
 		return refusal(err)

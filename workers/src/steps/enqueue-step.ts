@@ -1,4 +1,7 @@
-/** The code of the step that `ctx.enqueue` makes. */
+/**
+ * Implements `ctx.enqueue` as the code of a durable step. A step's result is recorded, so a handler that runs again does not enqueue the
+ * job again. The step itself may run twice, as after a crash, so the job gets an id by which the broker deduplicates it.
+ */
 import { createHash } from 'node:crypto';
 import { type EnqueueOptions, type JobDefinition, MillraceError } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
@@ -28,7 +31,7 @@ export function enqueueStep(
     try {
       const input = codec ? await codec.encode(variables) : passedOn(variables);
       codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.queue ?? [], given.tags ?? []].flat(), input);
-      // No schema can read sealed values. The worker of the job checks them.
+      // The definition's schema cannot check an input that a codec has encoded, so it is left out. The job's own worker checks the input.
       const { key } = await enqueue(definition && input !== variables ? { ...definition, input: undefined } : job, input, options);
       return { key };
     } catch (error) {
@@ -43,7 +46,7 @@ function isBadArgument(error: unknown): boolean {
 }
 
 function optionsOf(stepId: string, given: EnqueueOptions, defaults: EnqueueOptions, tenantId: string): EnqueueOptions {
-  // The step may run twice. A hash has a fixed length, and does not show the step's key.
+  // The step may run twice, so the job's id is derived from the step's. A hash has a fixed length, and does not reveal the step's key.
   const once = { id: `step:${createHash('sha256').update(stepId).digest('base64url')}`, ifExists: 'keep', keepId: '24h' } as const;
   const isNamed = (given.id ?? given.requestId ?? given.sequence ?? given.ifExists ?? given.debounce ?? defaults.debounce) !== undefined;
   return { ...given, ...(!isNamed && once), tenantId: given.tenantId ?? defaults.tenantId ?? tenantId };

@@ -2,6 +2,10 @@
  * The worker's copy of the journal of one job, and the calls that write to it. A journal is the broker's record of the handler's steps,
  * sleeps, waits and calls. An entry is open until its result is known, and then settled. The copy lasts for one delivery of the job, and
  * all attempts within that delivery share it.
+ *
+ * A job whose handler only waits is "parked": its lease ends, and the broker delivers it again when an entry settles. The handler is then
+ * replayed from the top. To save that replay, a handler with a long journal first "stays" in memory for a moment. An "undo" is the
+ * compensation of a step, and a "codec" encrypts or offloads values.
  */
 
 import type { JobCodec, JournalEntry, NewJournalEntry, WriteJournalRequest, WrittenJournal } from '@millrace/client';
@@ -33,7 +37,7 @@ const POLL_MS_MIN = 10;
 const STAY_ENTRIES_MIN = 16;
 /** How long the worker tries to wake a job that it has parked too early, in milliseconds. */
 const RESUME_MS_MAX = 600_000;
-/** The broker accepts no longer park delay, in milliseconds. */
+/** The longest park delay (the idle time before a job is parked) that the broker accepts, in milliseconds. */
 const PARK_DELAY_MS_MAX = 3_600_000;
 /** After a job was parked too early, its park delay becomes twice the time for which the handler was idle, plus so many milliseconds. */
 const PARK_MARGIN_MS = 100;
@@ -51,7 +55,7 @@ export function idOf({ kind, name, occurrence }: Pick<JournalEntry, 'kind' | 'na
   return `${kind}:${occurrence}:${name}`;
 }
 
-/** Steps that have no entry: those with an undo that are about to run, and those whose failure is not written. */
+/** Tells the broker about steps that have no entry: those with an undo that are about to run, and those whose failure ends the attempt. */
 export type Marks = { readonly [Kind in 'started' | 'failed']?: readonly Identity[] };
 
 export interface JournalParts {
@@ -108,9 +112,9 @@ export class Journal {
   isUndoing = false;
   /** In an earlier delivery, a step may have run that has no entry. */
   isInterrupted = false;
-  /** The ids of the steps that have begun in this delivery, and have neither an entry nor lost a race. */
+  /** The ids of the steps that have begun in this delivery and have no entry yet, except for the losers of a race. */
   readonly unrecorded = new Set<string>();
-  /** The step that runs while the handler waits for nothing else. Checkpoints belong to it. */
+  /** The running step, if the handler waits for nothing else. A checkpoint (saved progress) is then taken to be that step's. */
   loneStep: object | undefined;
   /** The job has come with the checkpoint of a step, or a step has saved one since. */
   hasStepCheckpoint: boolean;
@@ -161,7 +165,7 @@ export class Journal {
     return end && this.refusal?.message !== NO_JOURNAL ? asIncident(end) : end;
   }
 
-  /** Whether a cancellation would wait for this worker, which then learns of it only by a write. */
+  /** Whether the run has steps with an undo. The broker then delays a cancellation for this worker, which learns of it only by a write. */
   get mayUndo(): boolean {
     return this.#positions.has(idOf(UNDO_ANNOUNCED));
   }
@@ -187,7 +191,7 @@ export class Journal {
     return this.unrecorded.size > 0 ? token + CUT_OFF_SUFFIX : token;
   }
 
-  /** Takes over what the headers of a delivery know. */
+  /** Adds the entries and flags that a delivery of the job has in its headers. */
   merge(headersJson: string): void {
     this.isInterrupted ||= !this.#isMade && headersJson.includes(INTERRUPTED_HEADER);
     if (!hasJournal(headersJson)) return;
@@ -299,14 +303,14 @@ export class Journal {
     if (!this.#positions.has(id)) this.#positions.set(id, this.settled.push(entry) - 1);
   }
 
-  /** Decodes all entries before any is added. A wait for the codec between two entries could change the winner of a race. Never rejects. */
+  /** Decodes all entries before it adds any, because a wait between two of them could change the winner of a race. Never rejects. */
   async #decodeAndAdd(entries: readonly JournalEntry[], codec: JobCodec, open?: readonly JournalEntry[]): Promise<void> {
     try {
       const decoded: JournalEntry[] = [];
       for (const entry of entries) if (!this.#positions.has(idOf(entry))) decoded.push(await codec.decodeEntry(entry));
       for (const entry of decoded) this.#add(entry);
       codec.continueJournal?.();
-      // Open entries come last, because the codec keeps their sealed names in settled ones.
+      // Open entries come last: they have no value, so the codec stores their encrypted names in extra entries that have settled.
       if (open) this.open = await Promise.all(open.map((entry) => codec.decodeEntry(entry)));
     } catch (error) {
       this.refusal ??= codecFailure(codec, error);
@@ -356,7 +360,7 @@ export class Journal {
     const marks =
       hasMarks && (codec ? await this.#withCodec(codec, encodeMarks(plainMarks, codec)) : { started: [], failed: [], ...plainMarks });
     if (encoded === undefined || marks === undefined) return;
-    // A parked job takes no checkpoints, and those of a step must not outlast its entry.
+    // Pending checkpoints go first. A parked job accepts none, and the broker discards a step's checkpoint when that step's entry arrives.
     if (parks || this.hasStepCheckpoint) await this.#parts.flush();
     // A replay does not emit the output that precedes an entry again, so that output must be stored first.
     const output = this.#parts.outputStored?.();

@@ -1,6 +1,9 @@
 /**
- * The outcomes with which the worker itself ends an execution, after a mistake of the handler or when its code does not match the journal.
- * The handler does not get these errors, because it could catch them as failures of its steps.
+ * The outcomes with which the worker itself ends a call of a handler with durable steps: after a mistake of the handler, or when its code
+ * does not match the job's journal, the broker's record of its earlier steps. The handler does not get these errors, because it could catch
+ * them as failures of its steps.
+ *
+ * A run that fails for good is "undone": the compensations of its steps run. An incident only pauses it, so doubtful cases raise one.
  */
 import type { AttemptScope } from '../execution/attempt.ts';
 import { messageOf, NonRetryable } from '../job/errors.ts';
@@ -27,7 +30,7 @@ export async function handBack({ codec }: AttemptScope, journal: Journal, failur
 /** A symbol property survives interceptors that copy an outcome. The `cause` would not do, since a codec replaces it. */
 const finalMark = Symbol.for('millrace.finalFailure');
 
-/** Marks a failure that may undo the run: an uncaught `NonRetryable`, or the final failure of a step or call. */
+/** Marks a deliberate failure, which may undo the run: an uncaught `NonRetryable`, or the final failure of a step or call. */
 export const asFinal = (end: Outcome): Outcome => Object.assign(end, { [finalMark]: true });
 
 /** The outcome that is sent for a delivery. `own` is that of the handler. `refusal` is set if a checkpoint was refused, and replaces it. */
@@ -39,8 +42,8 @@ export function finalOutcome(own: Outcome, refusal: Outcome | undefined, journal
 }
 
 /**
- * Turns a failure into an incident if it would undo the run without being marked by `asFinal`, since it may be a bug. An old journal is
- * exempt, because its steps fail through the attempts of the job.
+ * Turns a failure into an incident if it would undo the run without being marked by `asFinal`, since it may be a bug. A journal that an
+ * earlier SDK release has begun is exempt: there, a failed step uses up the job's attempts like any other error.
  */
 function guardingUndo(end: Outcome, journal: Journal | undefined): Outcome {
   if (end.kind !== 'fail' || !journal || journal.isOld || finalMark in end || NonRetryable.is(end.cause)) return end;

@@ -1,6 +1,6 @@
 /**
- * The interface of a partition for the rest of the broker: submit commands, get jobs, follow
- * records.
+ * The interface of a partition for the rest of the broker: submit commands, get jobs, follow records. A "run" is an enqueued job, and a
+ * "credit" is a worker's request for one job. The "deployment partition" is partition 1, which distributes deployments to the others.
  */
 
 import type { ScheduleSums } from '../../../core/engine/state/schedule-index.ts';
@@ -48,11 +48,11 @@ export interface Partition {
   status(): PartitionStatus;
   /** The limits of job types with their use here. Empty unless this broker leads. */
   limitUse?(): readonly LimitUse[];
-  /** The share of their limit that its failed runs use. Undefined unless this broker leads. */
+  /** How much of their size limit the failed runs use, which are kept for retries. Undefined unless this broker leads. */
   failedRunUse?(): number | undefined;
   /** The sums of its schedules, and when the first is due. Undefined unless this broker leads. */
   scheduleUse?(): (ScheduleSums & { readonly dueAtMs: number | undefined }) | undefined;
-  /** What is under way, for tests that move the clock. Only of a single broker. */
+  /** The pending work, for tests that move the clock. Only of a broker without a cluster. */
   activity?(): Activity;
   /**
    * Asks the leader for the status when this member has no replica of the partition. Without it,
@@ -133,9 +133,9 @@ export interface JobSubscription {
   readonly withLease?: boolean | undefined;
   /** With lease tokens: an outcome without its token is accepted, too. */
   readonly isTokenOptional?: boolean | undefined;
-  /** Asks for fenced attempts, and an incident after so many lost leases in a row; 0: never. */
+  /** If set, each attempt gets its own lease token, and a job gets an incident after so many lost leases in a row; 0: never. */
   readonly lostLeasesMax?: number | undefined;
-  /** The worker can replay journals that follow the current rules for steps. Older SDKs cannot. */
+  /** The worker can replay durable steps that were recorded in the current format. Older SDKs cannot. */
   readonly servesEdition?: boolean | undefined;
   readonly tenantIds: readonly string[];
   /** In a cluster: the number of the process that passes the jobs on. */

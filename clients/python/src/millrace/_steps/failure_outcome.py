@@ -1,8 +1,9 @@
 """Decides what the broker is sent when a job with a journal has failed.
 
-The fault may lie with this worker rather than with the run: its code may not match the journal, or
-it may lack a codec. Such a failure must neither end the run nor start its undos. So the run is
-handed back for another worker, or else gets an incident.
+The journal is the broker's record of the handler's durable steps. The fault may lie with this
+worker rather than with the run: its code may not match the journal, or it may lack the codec for an
+encrypted value. Such a failure must neither end the run nor start its undos (compensations). So the
+run is "handed back" for another worker, which uses no attempt, or else gets an incident.
 """
 
 from typing import TYPE_CHECKING

@@ -3,7 +3,10 @@
 A journal is the broker's record of a handler's steps, sleeps, waits and calls. An entry is open
 until its result is known, and then settled. A job whose handler only waits is parked: its lease
 ends, and the broker offers it again when an entry settles. To save that replay, a handler with a
-long journal first stays in memory for a moment.
+long journal first "stays" in memory for a moment.
+
+An "undo" is the compensation of a step. A "fan-out" is a `call_all`. A "codec" encrypts (seals) or
+offloads values. An "old journal" was begun by an earlier SDK release.
 """
 
 import asyncio
@@ -67,12 +70,13 @@ _STAY_SHARE = 0.1
 _RESUME_MAX = 600.0
 """How long the worker tries to wake a job that it has parked too early, in seconds."""
 _PARK_DELAY_MAX = 3_600.0
-"""The broker accepts no longer park delay, in seconds."""
+"""The longest park delay (idle time before parking) that the broker accepts, in seconds."""
 _PARK_MARGIN = 0.1
 """After a job was parked too early, its park delay becomes twice the time for which its handler was
 idle, plus so many seconds."""
 _UNSUPPORTED_FOR = 60.0
-"""Seconds without steps after UNIMPLEMENTED. Zeebe 8.10 has lease tokens, but no journal."""
+"""For so many seconds after the broker has answered UNIMPLEMENTED, steps are refused without
+running. Zeebe 8.10 has lease tokens, but no journal."""
 _NO_JOURNAL = (
     "Expected a broker that keeps journals for durable steps, but this one has none. Use a "
     "Millrace broker, or take step, sleep, wait_for and call out of the handler"
@@ -82,7 +86,7 @@ _unsupported_until: WeakKeyDictionary[Runner, float] = WeakKeyDictionary()
 
 
 class Journal:
-    """All runs of the handler for one delivery share it. Times are those of the event loop."""
+    """All calls of the handler for one delivery share it. Times are those of the event loop."""
 
     def __init__(self, held: HeldJob) -> None:
         self._held = held
@@ -93,9 +97,11 @@ class Journal:
         self.positions: dict[EntryId, int] = {}
         self.settled: list[pb.JournalEntry] = []
         self.unrecorded: set[EntryId] = set()
-        """The steps that have begun in this delivery, and have neither an entry nor lost a race."""
+        """The steps that have begun in this delivery and have no entry yet, except losers of a
+        race."""
         self.lone_step: object | None = None
-        """The step that runs while the handler waits for nothing else. Checkpoints belong to it."""
+        """The running step, if the handler waits for nothing else. A checkpoint (saved progress) is
+        then taken to be that step's."""
         self.has_step_checkpoint = CHECKPOINT_HEADER in held.wire.customHeaders
         """The job has come with the checkpoint of a step, or a step has saved one since."""
         self.open: list[EntryId] = []
@@ -112,7 +118,8 @@ class Journal:
         """If the last attempt was cut off, as by a lost lease: the number of entries by then."""
         self.has_entries = False
         self.is_unread = False
-        """The latest run of the handler has raised an error before it had asked for all entries."""
+        """The latest call of the handler has raised an error before it had asked for all
+        entries."""
         self.writing: asyncio.Task[None] | None = None
         self.refusal: Outcome | None = None
         """Why no step can be written."""
@@ -121,7 +128,7 @@ class Journal:
         self.is_unfit = False
         """That outcome means that this worker's code does not match, so the run is handed back."""
         self.on_change: Callable[[], None] = lambda: None
-        """Tells the latest run that a write has ended."""
+        """Tells the latest call of the handler that a write has ended."""
         runner = held.runner
         if not held.wire.jobLeaseToken or runner.now() < _unsupported_until.get(runner, -math.inf):
             self.refusal = Failed(_NO_JOURNAL)
@@ -139,7 +146,10 @@ class Journal:
 
     @property
     def may_undo(self) -> bool:
-        """Whether a cancellation would wait for this worker, which learns of it only by a write."""
+        """Whether the run has steps with an undo.
+
+        The broker then delays a cancellation for this worker, which learns of it only by a write.
+        """
         return UNDO in self.positions
 
     @property
@@ -154,7 +164,7 @@ class Journal:
         return max(self._wrote_at + _POLL_MIN, min(self._wrote_at + POLL_MAX, self._next_due_at))
 
     def merge(self) -> None:
-        """Take over what the newest delivery of the job knows."""
+        """Add the entries and flags that the newest delivery of the job has in its headers."""
         wire = self._held.wire
         if wire is self._merged:
             return
@@ -170,7 +180,8 @@ class Journal:
             self.open = [id_of(entry) for entry in state.open.entries]
             self._calls_with_undo = {id_of(one) for one in state.open.entries if one.has_undo}
             self.interrupted_after = len(state.settled) if INTERRUPTED_HEADER in headers else -1
-        # The field `edition` is the only sign of an open sleep or wait in an old journal.
+        # The broker does not list the open sleeps and waits of an old journal. If it has nothing
+        # else, only the presence of `edition` (the format) shows that it has begun.
         if state.HasField("edition") or state.settled or state.open.entries:
             if earlier is not None and self.is_old != (state.edition == 0):
                 self.refusal = GivenBack()  # An old worker has begun it meanwhile.
@@ -178,7 +189,8 @@ class Journal:
         self.is_undoing |= state.undoing
         self.park_delay = max(self.park_delay, state.park_delay_ms / 1_000)
         if self._held.codec is not None:
-            # `read` opens those of the first delivery. The next write brings any later ones.
+            # `read` decodes the first delivery's entries. The next write's answer has any later
+            # ones.
             self._unread = state.settled
             return
         for entry in state.settled:
@@ -295,7 +307,8 @@ class Journal:
     async def _write(self, request: pb.WriteJournalRequest) -> None:
         if self._held.output is not None:
             await self._held.output.stored()  # A replay does not emit what precedes an entry.
-        # A parked job takes no checkpoints, and those of a step must not outlast its entry.
+        # Pending checkpoints go first. A parked job accepts none, and the broker discards a step's
+        # checkpoint when that step's entry arrives.
         if (
             request.park
             or self.has_step_checkpoint

@@ -1,4 +1,12 @@
-"""The names of entries. A key is part of the name, so brokers and codecs need not know of keys."""
+"""Names the entries of a job's journal, the broker's record of a handler's durable operations.
+
+An entry is identified by its kind, its name and its occurrence, which counts the uses of that name
+from 1. In a loop, the handler passes a key for each item. It becomes part of the name, as in
+`pay[7]`, so brokers and codecs need not know of keys.
+
+Names that begin with `millrace:` are those of the SDK's own entries. A "patch" records the answer
+of `job.patched`, which guards a change of the code. An "undo" is the compensation of a step.
+"""
 
 import hashlib
 from typing import NamedTuple
@@ -21,16 +29,19 @@ _KINDS_BY_FIELD = {
 NAME_MAX = 256
 """Longest name, and longest type and code of a failure, in UTF-16 units."""
 NOTE_OCCURRENCE_MIN = 1_000_000
-"""From here on, an entry is a note of a codec or an SDK, which the checks of all SDKs ignore."""
+"""From this occurrence on, an entry holds data of a codec or an SDK. No handler asks for it, and
+every SDK ignores it when it checks a replay."""
 PATCH_PREFIX = "millrace:patch:"
 DEPRECATED_PATCH = '"deprecated"'
 """The value of the entry of a deprecated patch. A handler need not ask for that entry."""
 OLD_WAY = "false"
-"""The value of a false answer, which is recorded only after an interruption. It is optional."""
+"""The value of a patch that has answered False, which is recorded only after an interrupted
+attempt. A handler need not ask for that entry either."""
 CUT_OFF_SUFFIX = "+interrupted"
-"""Ends the lease token of an outcome while a step has run that has no entry."""
+"""Is appended to the lease token of an outcome, to tell the broker that a step has begun whose
+result is not in the journal."""
 SEALED = "<sealed>"
-"""Begins a name that only a codec can read."""
+"""Begins a name that is encrypted, so that only a codec can read it."""
 
 
 class EntryId(NamedTuple):
@@ -50,10 +61,14 @@ class EntryId(NamedTuple):
 
 RESTART = EntryId(CALL, "millrace:restart", 1)
 UNDO = EntryId(STEP, "millrace:undo", 1)
+"""Tells the broker that steps with an undo follow."""
 UNDOING = EntryId(STEP, "millrace:undoing", 1)
+"""The broker adds it to tell the worker that the run is ending and must be undone."""
 UNDONE = EntryId(STEP, "millrace:undone", 1)
+"""Tells the broker that all undos have run."""
 RERUN_NAME = "millrace:rerun"
-"""Names a sleep in a journal of format 0 which records that a failure has ended an attempt."""
+"""In journals of earlier SDK releases, names the entry which says that a step's failure has ended
+an attempt, so that the step runs again."""
 
 
 def is_of_handler(entry: EntryId) -> bool:

@@ -1,5 +1,6 @@
-//! Keeps a bad release from ending or undoing a run. If this worker's code or codec does not match the journal, the run is handed back to
-//! the broker for another worker. An error that may be a bug raises an incident.
+//! Keeps a bad release from ending a run or starting its undos (the compensations of its steps). The job's journal is the broker's record
+//! of the handler's durable steps. If this worker's code or codec does not match it, the run is "handed back": the broker offers it to
+//! other workers, which uses no attempt. An error that may be a bug raises an incident.
 
 use std::sync::Arc;
 
@@ -30,7 +31,8 @@ impl Claim {
 }
 
 impl Session {
-    /// For an error that has kept the handler from a job, which another version of the worker may have begun.
+    /// Handles an error that has kept the handler from starting, such as an unreadable input. If the job has a journal, another version of
+    /// the worker could read it, so the run is handed back unless the error may be transient.
     pub(in crate::worker) async fn unreadable(self: &Arc<Self>, claim: &Claim, error: JobError) -> JobError {
         if !claim.has_journal {
             return error;
@@ -39,7 +41,8 @@ impl Session {
         if error.may_pass() { error } else { self.hand_back(claim, JobError::stopped(&error.to_string())).await }
     }
 
-    /// Leaves a run to a worker that fits its journal. That ends the attempt; otherwise the error counts.
+    /// Leaves a run to a worker that fits its journal, which ends the attempt. If the journal is empty or the broker refuses, the returned
+    /// error is the job's outcome.
     pub(super) async fn hand_back(self: &Arc<Self>, claim: &Claim, error: JobError) -> JobError {
         let known = {
             let journal = claim.journal().lock();

@@ -1,6 +1,10 @@
 //! The worker's copy of the journal of one job, and the calls that write to it. A journal is the broker's record of a handler's steps,
 //! sleeps, waits and calls. An entry is open until its result is known, and then settled. All attempts within one delivery of the job share
 //! the copy.
+//!
+//! A job that only waits is "parked": its lease ends, and the broker delivers it again when an entry settles. An "undo" is the compensation
+//! of a step, a "fan-out" is a `call_all`, and a codec seals (encrypts) or offloads values. An "old journal" was begun by an earlier SDK
+//! release, in format 0. The `Claim` is this worker's handle on the job.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::atomic::Ordering::Relaxed;
@@ -45,7 +49,7 @@ pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) const PART_BYTES_MAX: usize = 1_000_000;
 /// How long the worker tries to wake a job that it has parked too early.
 const RESUME_TIMEOUT: Duration = Duration::from_secs(600);
-/// The broker accepts no longer park delay.
+/// The longest park delay (the idle time before a job is parked) that the broker accepts.
 const PARK_DELAY_MAX: Duration = Duration::from_secs(3_600);
 /// After a job was parked too early, its park delay becomes twice the time for which the handler was idle, plus this.
 const PARK_MARGIN: Duration = Duration::from_millis(100);
@@ -71,25 +75,25 @@ pub(super) struct Entries {
     positions: HashMap<EntryId, usize>,
     /// Those that were open at the latest delivery. An old journal names only its calls.
     pub(super) open: Vec<JournalEntry>,
-    /// The steps that have begun in this delivery, and have neither an entry nor lost a race.
+    /// The steps that have begun in this delivery and have no entry yet, except for the losers of a race.
     pub(super) unrecorded: HashSet<EntryId>,
     /// The calls and fan-outs with an undo that this delivery has written.
     calls_with_undo: HashSet<EntryId>,
     pub(super) is_undoing: bool,
     /// Whether it has format 0. `None` until the first entry decides it.
     pub(super) is_old: Option<bool>,
-    /// The last run of the handler has ended before it had asked for all entries.
+    /// The last call of the handler has ended before it had asked for all entries.
     pub(super) has_unread: bool,
     pub(super) park_delay: Duration,
     /// When the next open sleep or timeout is due, by the last answer.
     pub(super) next_due_at: Option<Instant>,
-    /// It stays set when the write has ended the attempt.
+    /// A write is under way. It stays set if that write has ended the attempt, so that nothing more happens.
     pub(super) is_writing: bool,
     /// Why nothing can be written.
     pub(super) refusal: Option<String>,
     /// Why the codec could not write the last entries. It ends the run.
     codec_failure: Option<JobError>,
-    /// So many of the settled entries have plain values.
+    /// How many of the settled entries the codec has decoded.
     pub(super) decoded: usize,
 }
 
@@ -124,7 +128,7 @@ fn read_header(headers: &str) -> Result<JournalState, Box<dyn std::error::Error>
 }
 
 impl Replay {
-    /// Entries are read before the handler can get them, so that a slow store does not change their order.
+    /// Decodes new entries with the codec before the handler can get them, so that a slow object store does not change their order.
     pub(super) async fn decode_entries(&self) -> Result<(), Error> {
         let next = || {
             let journal = self.journal.lock();
@@ -173,7 +177,7 @@ impl Entries {
 
     /// Returns the error of an earlier write that the broker or the codec has refused.
     pub(super) fn check(&mut self) -> Result<(), JobError> {
-        // A broker without journals has nothing to undo, and knows no other incident.
+        // A broker without journals gets a plain final failure: it has nothing to undo, and does not know the request for an incident.
         let refusal = |text: &String| if text == NO_JOURNAL { JobError::permanent(text) } else { JobError::stopped(text) };
         let codec_failure =
             self.codec_failure.take().map(|error| if error.may_pass() { error } else { JobError::stopped(&error.to_string()) });
@@ -210,7 +214,7 @@ pub(super) struct Write {
     pub(super) marks: StepMarks,
     /// If it parks the job: how long the handler has been idle.
     pub(super) parks_after: Option<Duration>,
-    /// How long the broker may hold such a write.
+    /// How long the broker may delay the parking, while the handler stays in memory in case an entry settles soon.
     pub(super) stay: Option<Duration>,
 }
 
@@ -245,7 +249,7 @@ impl Claim {
         self.journal.get_or_init(Arc::default)
     }
 
-    /// The announcement of an undo is never sealed, so it does not show whether the names of this journal are.
+    /// Whether the journal has entries that show if its names are sealed. The entry that announces undos never is, so it does not count.
     fn has_names(&self) -> bool {
         self.has_journal && !matches!(&self.journal().lock().settled[..], [only] if only.name == UNDO)
     }
@@ -309,7 +313,7 @@ impl Session {
         // A replay does not emit the output that precedes an entry again, so that output must be stored first.
         claim.flush_output().await;
         let restarts = write.entries.iter().any(|entry| entry.restart.is_some());
-        // The checkpoints of a step must not outlast its entry.
+        // Pending checkpoints go first. A parked job accepts none, and the broker discards a step's checkpoint at that step's entry.
         if park || restarts || claim.has_step_checkpoint.load(Relaxed) {
             claim.checkpoints.flush().await;
             claim.flush_log(false).await;

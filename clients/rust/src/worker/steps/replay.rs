@@ -1,6 +1,11 @@
 //! The step machine of one call of a handler. It keeps the requests that the handler's steps, sleeps, waits and calls have made, and
-//! chooses the next [`Action`] whenever the handler is idle. A request whose entry has settled gets that entry, in the order of the
-//! journal, so that each replay goes the same way. The others are written to the broker or, if they are steps, run.
+//! chooses the next [`Action`] whenever the handler is idle. The job's journal is the broker's record of these operations. If a request's
+//! entry has "settled" (its result is known), the handler gets that result, in the order of the journal, so that each replay goes the same
+//! way. Other requests are written to the broker or, if they are steps, run.
+//!
+//! A job that only waits is "parked": its lease ends, and the broker delivers it again when an entry settles. An "undo" is the compensation
+//! of a step, a "patch" guards a change of the code, and a "turn" is one poll of the handler. `Run` is the state of this one call of the
+//! handler.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
@@ -75,7 +80,7 @@ impl Replay {
         Arc::new(Self { run, journal, coding, woken: AtomicBool::new(false), changed: Notify::new() })
     }
 
-    /// That of the attempt with this signal. `None` for a job that a test has made.
+    /// The step machine of the attempt with this signal, which is made on first use. `None` for a job that a test has made.
     pub(super) fn of<'a>(claim: Option<&Arc<Claim>>, signal: &'a Signal) -> Option<&'a Arc<Self>> {
         let Some(claim) = claim else { return signal.replay().get() };
         let rules = || Rules {
@@ -109,7 +114,8 @@ impl Replay {
         }
     }
 
-    /// `None` if a checkpoint of the handler is not to be saved, and else whether it ends with the step that runs.
+    /// Decides about a checkpoint, which changes the variables that the job is next delivered with. `None`: do not save it, since between
+    /// steps it could send a replay another way. `Some(true)`: it belongs to the running step, and is discarded when that ends.
     pub(in crate::worker) fn admit_checkpoint(&self) -> Option<bool> {
         let mut run = self.lock();
         if run.counts.is_empty() {
@@ -152,7 +158,7 @@ pub(super) struct Run {
     pub(super) state: State,
     pub(super) rules: Rules,
     pub(super) execution: Execution,
-    /// Only for a journal of format 0.
+    /// Only for an "old journal", which an earlier SDK release has begun under other rules.
     pub(super) old: Option<Box<OldJournal>>,
     pub(super) undos: Undos,
     pub(super) turn: Turn,
@@ -260,7 +266,8 @@ impl Run {
                 return Action::Wake(aborted);
             }
         } else if self.any(|request| matches!(request.stage, Stage::Marked)) {
-            // Nothing comes between a start mark and its step, or the step would count as lost.
+            // Marked steps start as soon as their write is answered. A start mark without a result would tell the broker that a step was
+            // lost.
             return if journal.is_writing { Action::Wait(None) } else { self.start_marked(journal) };
         }
         // Another worker has written the first entry meanwhile, in the other format.
@@ -322,7 +329,8 @@ impl Run {
         let was_dropped = |number: u64| self.old.as_ref().is_some_and(|old| old.was_dropped(number));
         let awaited =
             self.requests.iter().filter(|(number, request)| request.awaited.is_some() && !request.has_lost() && !was_dropped(**number));
-        // A fan-out that the end of the run has stopped is in the journal only for its undo. The handler goes on waiting for it.
+        // A `call_all` that was cut short by the end of the run has an entry only so that its finished children can be undone. The handler
+        // goes on waiting for it.
         let is_only_for_undo = |entry: &JournalEntry| journal.is_undoing && entry.fan_out.is_some() && entry.failure.is_some();
         let settled = awaited.filter_map(|(number, request)| Some((journal.position(&request.id)?, *number)));
         settled.filter(|(position, _)| !is_only_for_undo(&journal.settled[*position])).min()

@@ -9,9 +9,8 @@ export const INBOX_COMMANDS_MAX = 10_000;
 /** Limit of waiting bytes. */
 export const INBOX_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * Limit of the wait of a command that begins work, in milliseconds. Without it, 10,000 of them would wait for
- * seconds, and clients would give up on work that the broker still does. A partition that needs longer for one full
- * batch cannot keep it.
+ * Limit of the wait of a command that begins work, in milliseconds. Without it, 10,000 of them would wait for seconds, and clients would
+ * give up on work that the broker still does. A partition that needs longer than this for one full batch cannot meet the limit.
  */
 export const INBOX_WAIT_MS_MAX = 500;
 /** A command may wait so many times as long as expected, because the pace changes meanwhile. */
@@ -29,8 +28,8 @@ export const LATE_REASON = `the inbox is full: the command would wait for more t
  */
 const EXEMPT_FACTOR = 4;
 /**
- * While more waits than one batch can have, it gets only so many bytes of commands that begin work. So the
- * batch is short, and workers do not wait for the next one with all their jobs done.
+ * While more commands wait than fit into one batch, a batch gets only so many bytes of those that begin work. That keeps it short, so
+ * workers that have finished their jobs do not idle until the next one.
  */
 const BEGINNING_BYTES_MAX = 128 * 1024;
 /**
@@ -191,7 +190,7 @@ export class Inbox {
 
 /** Time over which the pace of a full inbox is measured, in milliseconds. Older figures count half. */
 const PACE_MS = 1_000;
-/** The pace until one is measured, in milliseconds for a command. So the first burst gets 2,500 commands in. */
+/** The assumed time for one command until the pace is measured, in milliseconds. It lets 2,500 commands of a first burst in. */
 const FIRST_COMMAND_MS = 0.1;
 
 /** How fast commands leave a queue, measured only while some of them must stay. */

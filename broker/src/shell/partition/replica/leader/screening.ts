@@ -30,7 +30,7 @@ export async function screened(
     const [refusal] = step?.answers ?? [];
     if (refusal !== undefined) requests.answer(one.requestId, refusal.record, 0);
     else if (step?.missing === undefined) passed.push(one);
-    // Instances leave the memory only between two turns, so one batch must not read any number of them.
+    // Instances are paged out only between two batches, so while memory is short, one batch must not load any number of them.
     else if (firstLoaded !== undefined && firstLoaded !== one && pages.memory?.isBehind === true) requests.settle(one.requestId, BEHIND);
     else {
       const problem = await pages.load(step.missing);

@@ -27,6 +27,11 @@ import java.util.function.Function;
  * The worker's copy of the journal of one job, and the calls that write to it. A journal is the
  * broker's record of a handler's steps, sleeps, waits and calls. An entry is open until its result
  * is known, and then settled. All calls of the handler within one delivery share the copy.
+ *
+ * <p>A job that only waits is "parked": its lease ends, and the broker delivers it again when an
+ * entry settles. An "undo" is the compensation of a step, and a "fan-out" is a {@code callAll}. A
+ * codec seals (encrypts) or offloads values: entries are "hidden" on their way to the broker, and
+ * "revealed" on their way back.
  */
 final class Journal {
   static final String HEADER = "millrace:journal";
@@ -44,7 +49,7 @@ final class Journal {
   /** An entry and its place in the order of the journal. */
   record Settled(int position, JournalEntry entry) {}
 
-  /** Locks the journal and its runs. Who holds it does not lock the session. */
+  /** Guards the journal and the executions that share it. Its holder must not lock the session. */
   final ReentrantLock lock = new ReentrantLock();
 
   final Condition changed = lock.newCondition();
@@ -52,7 +57,9 @@ final class Journal {
   final Held job;
   final Json json;
 
-  /** An SDK of an earlier release has begun it, in format 0; see {@link OldJournal}. */
+  /**
+   * It is an "old journal": an earlier SDK release has begun it, in format 0, whose rules differ.
+   */
   final boolean isOld;
 
   /** In an earlier delivery, a step may have run that has no entry. */
@@ -193,7 +200,10 @@ final class Journal {
     return settled.get(id);
   }
 
-  /** Whether a cancellation would wait for this worker, which learns of it only by a write. */
+  /**
+   * Whether the run has steps with an undo. The broker then delays a cancellation for this worker,
+   * which learns of it only by a write.
+   */
   boolean mayUndo() {
     return get(EntryNames.UNDO) != null;
   }
@@ -203,7 +213,7 @@ final class Journal {
     return !callsWithUndo.isEmpty();
   }
 
-  /** How many of the last entries are failed tries that another try follows. */
+  /** Counts the trailing entries that are retried failures. */
   int retriesAtEnd() {
     var at = inOrder.size();
     while (at > 0 && Entries.isRetried(inOrder.get(at - 1).entry())) {
@@ -224,7 +234,7 @@ final class Journal {
    */
   WriteJournalResponse write(WriteJournalRequest.Builder request) throws InterruptedException {
     if (job.output != null) {
-      // A replay does not emit what precedes an entry.
+      // A replay does not emit the output before an entry again, so that must be stored first.
       job.output.flush();
     }
     request.getEntriesList().stream()
@@ -309,7 +319,7 @@ final class Journal {
     if (texts == null) {
       return plain;
     }
-    // Only a step has done work that a failure of the job would repeat.
+    // Uploads are retried only if the write has a step, whose work a failed job would repeat.
     var hasSteps = plain.stream().anyMatch(NewEntry::hasStep);
     var hidden = new ArrayList<NewEntry>();
     for (var entry : plain) {
@@ -320,8 +330,8 @@ final class Journal {
   }
 
   /**
-   * Stores the results of steps with retries. Those end before the timeout of the handler, whose
-   * failure would repeat the step.
+   * Uploads the results of steps to the codec's store, with retries. The retries end before the
+   * handler's timeout, which would fail the attempt and so repeat the step.
    */
   ResultStorage storage() {
     var left = job.run.timeLeft();
@@ -329,7 +339,10 @@ final class Journal {
         session, job, "step", left == null ? null : left.minus(left.dividedBy(Staying.PARTS)));
   }
 
-  /** A mark has the name that the entry of its step will have. */
+  /**
+   * A mark says that a step has started or failed. It gets the name that the step's entry will
+   * have.
+   */
   private List<StepRef> hiddenMarks(List<StepRef> marks) {
     return marks.stream()
         .map(mark -> mark.toBuilder().setName(hiddenName(texts, mark.getName())).build())

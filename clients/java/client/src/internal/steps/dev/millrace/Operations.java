@@ -18,11 +18,14 @@ import java.util.function.Supplier;
 
 /**
  * Implements {@code job.step}, {@code job.call} and the other durable operations for one execution
- * of a handler. It checks their arguments, names their journal entries, waits for those, and turns
- * them into results or errors.
+ * (one call) of a handler. Each has an entry in the job's journal, the broker's record from which a
+ * replay of the handler gets earlier results. This class checks the arguments, names the entries,
+ * waits for them, and turns them into results or errors. An "undo" is the compensation of a step or
+ * call, which a replay collects when the run is cancelled or fails for good.
  *
- * <p>Only the branch whose turn it is gets past {@link #enter}, so it reads and writes values
- * without the lock of the journal. Each {@code key} may be null.
+ * <p>A branch is the handler's thread or an operand of {@code job.all} or {@code job.race}. Only
+ * one runs at a time (it "has the turn"), and only that one gets past {@link #enter}, so it reads
+ * and writes values without the lock of the journal. Each {@code key} may be null.
  */
 final class Operations {
   private static final String NESTED =
@@ -40,7 +43,7 @@ final class Operations {
   private final Handler handler;
   private final Execution execution;
 
-  /** Null unless the journal has format 0. */
+  /** Null except for an "old journal", which an earlier SDK release has begun under other rules. */
   private final OldJournal old;
 
   /** How often each kind and name was used. */
@@ -107,7 +110,9 @@ final class Operations {
     return valueOf(call.name(), last, locked(() -> StepResults.typeOf(journal, last, call.type())));
   }
 
-  /** The journal says whether another try follows, so other attempts do not change a replay. */
+  /**
+   * The journal says whether a retry follows, so a change of the attempts does not change a replay.
+   */
   private boolean isRetried(JournalEntry entry, String name, Tries<?> tries)
       throws InterruptedException {
     return old == null
@@ -176,7 +181,10 @@ final class Operations {
     return undo == null ? parts : undo.marked(parts);
   }
 
-  /** With other inputs than at first, the undo would take back the wrong items, so it must fit. */
+  /**
+   * Collects a call's undo if the run is being undone. With other inputs than at first it would
+   * revert the wrong items, so the recorded entry must pass {@code fits}.
+   */
   private void noteUndo(Entries.Id id, CallUndo<?> undo, Type type, Predicate<JournalEntry> fits) {
     journal.locked(
         () -> {
@@ -230,7 +238,7 @@ final class Operations {
     return outcomes;
   }
 
-  /** Returns or throws what unwinds the handler. */
+  /** Begins the run anew. Returns or throws the error that ends this call of the handler. */
   RunEnded restart(Object input) throws InterruptedException {
     var id = new Entries.Id(EntryKind.ENTRY_KIND_CALL, EntryNames.RESTART, 1);
     open(operation("a restart"), id, () -> List.of(Entries.restart(json, input)));
@@ -277,7 +285,7 @@ final class Operations {
   private JournalEntry open(Branch branch, Entries.Id id, Supplier<List<NewEntry.Builder>> make)
       throws InterruptedException {
     var request = new Request(branch, id, execution.given());
-    // A replay must not store the variables of a call again.
+    // A recorded call's input is not encoded again, since a codec might upload it.
     if (id.kind() != EntryKind.ENTRY_KIND_CALL || isNew(id)) {
       request.parts = checked(id.label(), make);
       request.messages = Entries.messagesOf(id, request.parts.get(0));
@@ -334,7 +342,8 @@ final class Operations {
     try {
       execution.open();
       var branch = execution.branches.current();
-      // A step of a branch that stands still goes on, and its misuse must not become its failure.
+      // A step keeps running in a dropped branch, so the root is checked instead. Otherwise a
+      // misuse in the step would be recorded as its failure.
       execution.check(branch == null || branch.isInStep ? execution.branches.root : branch);
       if (branch == null || branch.isInStep) {
         execution.drop(step -> true);
@@ -414,7 +423,8 @@ final class Operations {
             var mayFitOthers = isUnfit || !execution.unread.isEmpty();
             execution.endWith(mayFitOthers ? End.UNFIT : End.REFUSED, failure);
           } else if (undoing.isDue) {
-            // Once all undos are known, only their own code can end the run.
+            // The replay has collected every undo, so the handler's mistakes are ignored. Only a
+            // mistake inside a running undo still counts.
             execution.endWith(End.REFUSED, failure);
           }
         });
@@ -436,7 +446,11 @@ final class Operations {
     handler.warn().accept(message + " code=" + code);
   }
 
-  /** Whether a checkpoint is to be saved. One of a running step is that step's own position. */
+  /**
+   * Whether to save a checkpoint, which changes the variables that the job is next delivered with.
+   * That is safe before the first operation, and inside a step that runs alone, where it holds that
+   * step's progress. Between steps, it could send a replay another way.
+   */
   boolean admitsCheckpoint() {
     journal.lock.lock();
     try {
@@ -465,7 +479,10 @@ final class Operations {
     return false;
   }
 
-  /** The handler has thrown this, or returned if it is null. Throws any other outcome. */
+  /**
+   * The handler has thrown this, or returned if it is null. Throws if another outcome replaces
+   * that.
+   */
   void finish(Throwable thrown) throws Exception {
     hasReturned = thrown == null;
     new Conclusion(execution, failures).finish(thrown);
