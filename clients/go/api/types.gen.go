@@ -856,8 +856,9 @@ type DeployResourceRequest struct {
 	// This field belongs to Millrace.
 	OnlyChanged *bool
 
-	// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
-	// false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+	// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000", and a
+	// process in which a gateway joins the tools of an agent. With false, these only cause warnings. This
+	// field belongs to Millrace. Default: true.
 	Strict *bool
 }
 

@@ -3008,8 +3008,9 @@ type DeployResourceRequest struct {
 	// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed
 	// one. This field belongs to Millrace.
 	OnlyChanged *bool `protobuf:"varint,1000,opt,name=onlyChanged,proto3,oneof" json:"onlyChanged,omitempty"`
-	// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000".
-	// With false, such a cell only causes a warning. This field belongs to Millrace.
+	// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000",
+	// and a process in which a gateway joins the tools of an agent.
+	// With false, these only cause warnings. This field belongs to Millrace.
 	Strict        *bool `protobuf:"varint,1001,opt,name=strict,proto3,oneof" json:"strict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

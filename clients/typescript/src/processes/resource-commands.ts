@@ -123,7 +123,8 @@ export interface ResourceCommands {
    * Deploys resources together: all of them or none. INVALID_ARGUMENT when a file cannot be read or
    * is invalid; the message names all problems. If one has changed, all get a new version; with `onlyChanged`, just that one
    * and those that are bound to its deployment. A cell of a decision table that cannot mean what it seems to, such as `>= 1,000`,
-   * is invalid; with `strict: false` it only causes a warning. Zeebe ignores both options.
+   * is invalid, and so is a gateway that joins the tools of an agent; with `strict: false` they only cause warnings.
+   * Zeebe ignores both options.
    *
    * @example
    * await client.deploy(['order.bpmn', 'price.dmn']);

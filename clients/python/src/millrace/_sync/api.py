@@ -172,8 +172,9 @@ class SyncApi:
             tenant_id: Tenant of the deployed resources. Since 8.3. A client that has a tenant sends it by default.
             only_changed: Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
                 This field belongs to Millrace.
-            strict: Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
-                False, such a cell only causes a warning. This field belongs to Millrace. Default: True.
+            strict: Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000", and a
+                process in which a gateway joins the tools of an agent. With False, these only cause warnings. This
+                field belongs to Millrace. Default: True.
         """
         return _run(self._inner.deploy_resource(resources, tenant_id=tenant_id, only_changed=only_changed, strict=strict))
 

@@ -1204,8 +1204,9 @@ pub struct DeployResourceRequest {
     /// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed one.
     /// This field belongs to Millrace.
     pub only_changed: Option<bool>,
-    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
-    /// false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000", and a
+    /// process in which a gateway joins the tools of an agent. With false, these only cause warnings. This
+    /// field belongs to Millrace. Default: true.
     pub strict: Option<bool>,
 }
 
@@ -1235,8 +1236,9 @@ impl DeployResourceRequest {
         self
     }
 
-    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
-    /// false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000", and a
+    /// process in which a gateway joins the tools of an agent. With false, these only cause warnings. This
+    /// field belongs to Millrace. Default: true.
     #[must_use]
     pub fn strict(mut self, strict: bool) -> Self {
         self.strict = Some(strict);

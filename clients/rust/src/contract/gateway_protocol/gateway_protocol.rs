@@ -687,8 +687,9 @@ pub struct DeployResourceRequest {
     /// one. This field belongs to Millrace.
     #[prost(bool, optional, tag="1000")]
     pub only_changed: ::core::option::Option<bool>,
-    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000".
-    /// With false, such a cell only causes a warning. This field belongs to Millrace.
+    /// Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000",
+    /// and a process in which a gateway joins the tools of an agent.
+    /// With false, these only cause warnings. This field belongs to Millrace.
     #[prost(bool, optional, tag="1001")]
     pub strict: ::core::option::Option<bool>,
 }

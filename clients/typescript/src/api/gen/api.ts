@@ -1555,8 +1555,9 @@ export declare namespace Api {
      */
     readonly onlyChanged?: boolean | undefined;
     /**
-     * Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000". With
-     * false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+     * Refuses a decision table with a cell that cannot mean what it seems to, such as ">= 1,000", and a
+     * process in which a gateway joins the tools of an agent. With false, these only cause warnings. This
+     * field belongs to Millrace. Default: true.
      */
     readonly strict?: boolean | undefined;
   }

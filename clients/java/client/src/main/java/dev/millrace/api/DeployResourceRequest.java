@@ -50,8 +50,9 @@ public final class DeployResourceRequest {
   }
 
   /**
-   * Refuses a decision table with a cell that cannot mean what it seems to, such as "&#62;= 1,000". With
-   * false, such a cell only causes a warning. This field belongs to Millrace. Default: true.
+   * Refuses a decision table with a cell that cannot mean what it seems to, such as "&#62;= 1,000", and a
+   * process in which a gateway joins the tools of an agent. With false, these only cause warnings. This
+   * field belongs to Millrace. Default: true.
    */
   public DeployResourceRequest strict(boolean value) {
     this.strict = value;
