@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -122,6 +123,36 @@ func serve(t *testing.T, w *worker.Worker) {
 	ended := make(chan error)
 	go func() { ended <- w.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
+}
+
+// logLines passes on each line of a logger.
+type logLines chan string
+
+func (l logLines) Write(line []byte) (int, error) {
+	l <- string(line)
+	return len(line), nil
+}
+
+func TestTheLogOfAWorkerHasNoOpenedValue(t *testing.T) {
+	c, _ := withVectors(t)
+	broker := millracetest.Start(t)
+	client := must(millrace.New(millrace.Options{Addresses: []string{"grpc://" + broker.Address}, Auth: millrace.NoAuth(), Codec: c}))
+	t.Cleanup(func() { _ = client.Close() })
+	lines := make(logLines, 100)
+	w := worker.New(client, worker.Options{
+		Logger:    slog.New(slog.NewTextHandler(lines, &slog.HandlerOptions{Level: slog.LevelError})),
+		OnFailure: func(_ context.Context, _ *worker.Job, failed worker.FailedAttempt) { panic(failed.Err) },
+	})
+	w.Handle("pay", worker.Typed(func(_ context.Context, _ *worker.Job, input claim) (any, error) {
+		return nil, worker.Permanent(errors.New("bad " + input.IBAN))
+	}))
+	serve(t, w)
+	must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "pay", Variables: claim{CustomerID: 17, IBAN: iban}}))
+	for _, code := range []string{"worker-job-failed", "worker-on-failure"} {
+		if line := <-lines; !strings.Contains(line, code) || !strings.Contains(line, "bad <sealed>") || strings.Contains(line, iban) {
+			t.Errorf("%s: got %s", code, line)
+		}
+	}
 }
 
 func TestNoCodecGivesNoEnvelopeAndNoTextHasAnOpenedValue(t *testing.T) {

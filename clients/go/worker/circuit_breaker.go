@@ -179,7 +179,7 @@ func (c *circuit) enter(s *session, state CircuitState) {
 	c.state, c.trial, c.recent, c.failures = state, nil, nil, 0
 	c.task.gate.set(byBreaker, state == CircuitOpen)
 	if isChange && c.OnChange != nil && s.commands.Err() == nil {
-		defer s.logPanic("OnChange has panicked", "code", "worker-on-change", "type", c.task.jobType)
+		defer s.logPanic(nil, "OnChange has panicked", "code", "worker-on-change", "type", c.task.jobType)
 		c.OnChange(c.task.jobType, state)
 	}
 }

@@ -113,6 +113,18 @@ func (h *heldJob) redact(text string) string {
 	return h.codec.Redact(text)
 }
 
+// loggable returns err, or a substitute if its text has a sealed value that the job has opened. The job may be nil.
+func (h *heldJob) loggable(err error) error {
+	if h == nil || h.codec == nil {
+		return err
+	}
+	text := fmt.Sprintf("%+v", err) // As slog prints it.
+	if rest := h.redact(text); rest != text {
+		return errors.New(rest)
+	}
+	return err
+}
+
 // conceal also seals the text, if the codec seals texts.
 func (h *heldJob) conceal(text string, bytesMax int) string {
 	if h.codec == nil {

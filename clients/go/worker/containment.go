@@ -56,9 +56,10 @@ func writeGuarded[T any](write func() (T, error)) (value T, err error) {
 	return write()
 }
 
-// logPanic is deferred around a callback of the user, so that its panic does not end the process.
-func (s *session) logPanic(message string, fields ...any) {
+// logPanic is deferred around a callback of the user, so that its panic does not end the process. held is the job
+// that the callback gets, or nil.
+func (s *session) logPanic(held *heldJob, message string, fields ...any) {
 	if reason := recover(); reason != nil {
-		s.log.Error(message, append(fields, "error", &PanicError{reason, debug.Stack()})...)
+		s.log.Error(message, append(fields, "error", held.loggable(&PanicError{reason, debug.Stack()}))...)
 	}
 }

@@ -41,7 +41,7 @@ func (h *heldJob) beginHook() {
 		if takesCredit {
 			defer s.pool.release(h.task, 1)
 		}
-		defer s.logPanic("OnFailure has panicked", "code", "worker-on-failure", "type", h.task.jobType, "jobKey", h.wire.Key)
+		defer s.logPanic(h, "OnFailure has panicked", "code", "worker-on-failure", "type", h.task.jobType, "jobKey", h.wire.Key)
 		s.worker.options.OnFailure(s.commands, h.detachedJob(), *h.failure)
 	}()
 }

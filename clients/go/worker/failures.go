@@ -52,7 +52,7 @@ func (f *failureLog) write(held *heldJob, fail *millracepb.FailOutcome, cause er
 	wire := held.wire
 	fields := []any{"code", "worker-job-failed", "type", held.task.jobType, "jobKey", wire.Key,
 		"processInstanceKey", wire.ProcessInstanceKey, "processId", wire.BpmnProcessId, "elementId", wire.ElementId,
-		"retriesLeft", max(0, fail.Retries), "failuresNotShown", hidden, "error", cause}
+		"retriesLeft", max(0, fail.Retries), "failuresNotShown", hidden, "error", held.loggable(cause)}
 	if !hasStoredBackoff(wire) {
 		fields = append(fields, "nextTryInMs", fail.BackoffMs)
 	}

@@ -338,6 +338,28 @@ async def test_names_calls_and_texts_stay_sealed(broker: TestBroker, tmp_path: P
     assert (paid, keys.delete("18")) == ([1], 1)
 
 
+async def test_the_log_of_a_worker_has_no_opened_value(
+    broker: TestBroker, codec: Codec, caplog: pytest.LogCaptureFixture
+) -> None:
+    errors: asyncio.Queue[BaseException] = asyncio.Queue()
+
+    async def on_failure(_job: Job[Any], error: BaseException, _is_final: bool) -> None:
+        errors.put_nowait(error)
+        raise error
+
+    client = Client(broker.address, tls=False, codec=codec)
+    worker = Worker(client, on_failure=on_failure)
+
+    @worker.task("logged-pay")
+    async def pay(job: Job[Any]) -> None:
+        raise RuntimeError("not paid") from LookupError(f"no {job.variables['iban']}")
+
+    async with client, worker:
+        await client.enqueue("logged-pay", {"customerId": 17, "iban": IBAN}, attempts=1)
+        assert IBAN in str((await errors.get()).__cause__)
+    assert (caplog.text.count("LookupError: no <sealed>\n\n"), IBAN in caplog.text) == (2, False)
+
+
 async def expect_refused_keys(client: Client, codec: Codec) -> None:
     secret, refusal = {"customerId": 17, "iban": IBAN}, "found that of 'iban'"
     for command in (
@@ -423,7 +445,7 @@ async def test_a_plain_text_warns_unless_it_was_chosen(
 
 @pytest.mark.asyncio(loop_scope="module")
 async def test_a_stored_result_is_like_a_small_one(broker: TestBroker, codec: Codec) -> None:
-    client = Client(broker.address, codec=codec)
+    client = Client(broker.address, tls=False, codec=codec)
     worker, large = Worker(client), "x" * 400_000
     worker.task("echo-stored")(lambda job: job.variables["given"])
     async with client, worker:

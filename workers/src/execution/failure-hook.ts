@@ -4,6 +4,7 @@
  */
 import { settle } from '../job/handler.ts';
 import type { Job } from '../job/job.ts';
+import { loggable } from '../job/job-codec.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { JobRun } from './job-run.ts';
 import type { FailCommand } from './report.ts';
@@ -34,7 +35,12 @@ export class FailureHook {
       const variables = (await this.#run.codec?.decode(job.variables).catch(() => undefined)) ?? job.variables;
       await settle(this.#onFailure({ ...job, variables } as Job, this.#failure.error, { final: this.#failure.final }));
     } catch (error) {
-      log.error('onFailure has thrown', { code: 'worker-on-failure', type: job.type, jobKey: job.key, error });
+      log.error('onFailure has thrown', {
+        code: 'worker-on-failure',
+        type: job.type,
+        jobKey: job.key,
+        error: loggable(error, this.#run.codec),
+      });
     }
   }
 }

@@ -45,6 +45,18 @@ export function withTexts(end: Outcome, convert: (text: string) => string): Outc
   if (end.kind !== 'fail' && end.kind !== 'error') return end;
   const message = convert(end.message);
   if (end.kind === 'error' || !isError(end.cause)) return { ...end, message };
-  const stack = stackTraceOf(end.cause, convert);
-  return { ...end, message, cause: stack === stackTraceOf(end.cause) ? end.cause : Object.assign(new Error(message), { stack }) };
+  return { ...end, message, cause: withStack(end.cause, message, convert) };
+}
+
+/** Returns what may be logged in place of an error that can quote the job's decrypted values. */
+export function loggable(error: unknown, codec: JobCodec | undefined): unknown {
+  if (!codec) return error;
+  if (typeof error === 'string') return codec.redact(error);
+  return isError(error) ? withStack(error, codec.redact(error.message), (text) => codec.redact(text)) : error;
+}
+
+/** Returns the error itself, unless `convert` changes its stack trace or that of a cause. */
+function withStack(error: Error, message: string, convert: (text: string) => string): Error {
+  const stack = stackTraceOf(error, convert);
+  return stack === stackTraceOf(error) ? error : Object.assign(new Error(message), { stack });
 }

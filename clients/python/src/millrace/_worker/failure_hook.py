@@ -10,7 +10,7 @@ from millrace._json import load_headers, load_variables
 from millrace._unopened import without_envelopes
 from millrace._worker.django_connections import async_job
 from millrace._worker.handlers import is_async, resolved
-from millrace._worker.log import event
+from millrace._worker.log import event, loggable
 from millrace._worker.threads import in_thread
 from millrace.errors import MillraceError, NonRetryableError
 from millrace.job import Job
@@ -35,7 +35,8 @@ async def call_on_failure(hook: OnFailure, held: HeldJob, failure: Failed) -> No
             await resolved(asyncio.shield, in_thread(hook, *arguments))
     except Exception as fault:
         fields: dict[str, Any] = {"type": held.wire.type, "job_key": held.wire.key}
-        event(logging.ERROR, "worker-on-failure", "on_failure has raised", error=fault, **fields)
+        shown = loggable(fault, held)
+        event(logging.ERROR, "worker-on-failure", "on_failure has raised", error=shown, **fields)
 
 
 async def _as_delivered(held: HeldJob) -> Job[Any]:

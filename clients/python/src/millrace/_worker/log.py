@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._json import BACKOFF_HEADER
 
 if TYPE_CHECKING:
-    from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+    from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Failed
 
 logger = logging.getLogger("millrace")
@@ -34,6 +34,27 @@ def event(
         traceback.print_exc()
 
 
+def traceback_of(error: BaseException) -> str:
+    """Return the error as Python prints it, with its causes."""
+    try:
+        return "".join(traceback.format_exception(error))
+    except Exception:  # It reads attributes of the error, such as those of a SyntaxError.
+        return "".join(traceback.format_tb(error.__traceback__))
+
+
+class RedactedError(Exception):
+    """Replaces an error in the log. Its text is that error's traceback, without secrets."""
+
+
+def loggable(error: BaseException | None, held: HeldJob) -> BaseException | None:
+    """Return the error, or a substitute if it or a cause quotes a value that the job decrypted."""
+    if error is None or held.codec is None:
+        return error
+    text = traceback_of(error)
+    rest = held.codec.secrets.redact(text)
+    return error if rest == text else RedactedError(rest.rstrip())
+
+
 class FailureLimit:
     """Limits how often the failures of one job type are logged."""
 
@@ -42,12 +63,12 @@ class FailureLimit:
         self._written = 0
         self._left_out = 0
 
-    def log(self, wire: ActivatedJob, failure: Failed) -> None:
+    def log(self, held: HeldJob, failure: Failed) -> None:
         """Log a failure, unless there were too many."""
         left_out = self.permits()
         if left_out is None:
             return
-        is_last = failure.retries <= 0
+        wire, is_last = held.wire, failure.retries <= 0
         is_stored = BACKOFF_HEADER in wire.customHeaders
         event(
             logging.ERROR if is_last else logging.WARNING,
@@ -55,7 +76,7 @@ class FailureLimit:
             "job failed for good: the broker raises an incident, or ends the run"
             if is_last
             else "job failed",
-            error=failure.cause,
+            error=loggable(failure.cause, held),
             type=wire.type,
             job_key=wire.key,
             process_instance_key=wire.processInstanceKey,

@@ -4,7 +4,6 @@ Each outcome can be sent over the job stream, or as a call of its own. A "run" i
 as opposed to a task of a BPMN process. A codec encrypts ("seals") values.
 """
 
-import traceback
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from millrace._connection import Method
@@ -24,6 +23,7 @@ from millrace._worker.failures import (
     members,
     usable_backoff,
 )
+from millrace._worker.log import traceback_of
 from millrace.client import COMPLETE_JOB
 from millrace.errors import BpmnError, MillraceError, NonRetryableError, RetryableError, _unfit
 from millrace.job import CompleteLater
@@ -86,11 +86,7 @@ def _stack_trace(error: BaseException | None, redact: Callable[[str], str] = str
     """Return the end of a traceback, where the innermost frame is."""
     if error is None or error.__traceback__ is None:
         return ""
-    try:
-        lines = traceback.format_exception(error)
-    except Exception:  # It reads attributes of the error, such as those of a SyntaxError.
-        lines = traceback.format_tb(error.__traceback__)
-    text = redact("".join(lines))
+    text = redact(traceback_of(error))
     return text.encode(errors="backslashreplace").decode()[-_MESSAGE_MAX:]
 
 

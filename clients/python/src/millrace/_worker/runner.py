@@ -326,7 +326,7 @@ class Runner:
             return self._finish(held, "gone", f"the lease is lost: {held.lost}")
         offer_definition(held, outcome)
         if isinstance(outcome, Failed):
-            held.job_type.failures.log(held.wire, outcome)
+            held.job_type.failures.log(held, outcome)
         elif isinstance(outcome, HandedOver):
             await hand_over(self._connection, held)
         if (stream := self._stream_for(outcome)) is not None:
@@ -411,7 +411,7 @@ class Runner:
                     return self._finish(held, "refused", failure.reason)
                 require_incident(held, refusal)
                 held.outcome = refusal
-                held.job_type.failures.log(held.wire, refusal)
+                held.job_type.failures.log(held, refusal)
                 failure = None
                 continue
             maybe_written |= not failure.not_written and failure.code not in _NOT_WRITTEN

@@ -81,8 +81,9 @@ final class Observers {
   }
 
   private void tell(FailureListener listener, Held job) {
+    Json json = null;
     try {
-      var json =
+      json =
           session
               .client
               .json
@@ -90,9 +91,11 @@ final class Observers {
               .forJob(job.wire.getVariables(), session.tasks.get(job.task).options().variables);
       listener.onFailure(new Job(job.wire, json, null), job.failure.error(), job.failure.isFinal());
     } catch (Exception | Error e) { // NOPMD - A user's code must not stop the worker.
+      // The handler and the listener have each decrypted the values that they read.
+      var cause = RedactedException.loggable(e, job.run == null ? null : job.run.json);
       session
           .about(job, session.error("worker-on-failure"))
-          .setCause(e)
+          .setCause(RedactedException.loggable(cause, json))
           .log("onFailure has thrown");
     }
   }

@@ -59,7 +59,7 @@ final class Run {
   private volatile Attempt latest;
 
   /** Converts this job's values, with its codec state. Set before any application code runs. */
-  private volatile Json json;
+  volatile Json json;
 
   /** A timeout that preceded the worker's shutdown. The job then fails, and is not given back. */
   private IllegalStateException earlierTimeout;
@@ -579,7 +579,8 @@ final class Run {
     var outcome = verdict.redacted(json).of(job.last(job.wire));
     if (verdict.failure() != null) {
       job.failure = new Observers.Failure(verdict.failure(), outcome.getFail().getRetries() <= 0);
-      session.failures.write(job.wire, outcome.getFail(), verdict.failure());
+      var cause = RedactedException.loggable(verdict.failure(), json);
+      session.failures.write(job.wire, outcome.getFail(), cause);
     }
     var sent = DefinitionCheck.attached(task.options().definition, job.wire, outcome);
     session.report.begin(job, sent, job.endsAt);

@@ -219,6 +219,31 @@ class CodecTest {
     assertFalse(all.contains(IBAN.substring(0, 16)));
   }
 
+  @Test
+  void theLogOfAWorkerHasNoOpenedValue(@TempDir Path folder) {
+    var codec =
+        VariableCodec.create().encrypt(SubjectKeyStore.folder(folder), "customerId", "iban");
+    var settings = MillraceClient.builder().address("grpc://" + BROKER.address()).codec(codec);
+    var lines = new ByteArrayOutputStream();
+    var before = System.err; // NOPMD: CloseResource. The stream belongs to the process.
+    System.setErr(new PrintStream(lines, true, StandardCharsets.UTF_8));
+    try (var client = settings.build();
+        var ignored = Worker.builder(client).handle("logged", CodecTest::failWithCause).start()) {
+      var run = client.enqueue(NewJob.of("logged", SECRET).attempts(1));
+      assertThrows(NoResult.class, () -> client.result(run, WAIT));
+    } finally {
+      System.setErr(before);
+    }
+    var log = lines.toString(StandardCharsets.UTF_8);
+    assertTrue(log.contains("Caused by: java.io.IOException: no <sealed>"), log);
+    assertFalse(log.contains(IBAN), log);
+  }
+
+  private static Object failWithCause(Job job) {
+    var cause = new IOException("no " + ((Map<?, ?>) job.variables(Map.class)).get("iban"));
+    throw new IllegalStateException("not paid", cause);
+  }
+
   private Object payByName(Job job) throws Exception {
     var name = "pay-" + job.<Claim>variables(Claim.class).iban();
     job.step(name, Map.class, step -> Map.of("customerId", 18, "isNew", steps.add("pay")));
