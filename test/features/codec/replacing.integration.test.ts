@@ -1,5 +1,7 @@
 /** A caller without the codec cannot replace a sealed value with a readable one. */
 import '@millrace/broker/in-process';
+import { inspect } from 'node:util';
+import { defineProcess } from '@millrace/bpmn';
 import { createClient } from '@millrace/client';
 import { NonRetryable } from '@millrace/worker';
 import { createTestBroker } from '@millrace/worker/testing';
@@ -13,14 +15,25 @@ const REFUSAL = "Expected 'iban' to stay sealed";
 async function begin() {
   const { codec } = temporaryCodec();
   const broker = await createTestBroker({ timeout: '50s', codec, history: true });
-  const plain = createClient({ address: broker.address, env: {} });
+  const origins: string[] = [];
+  const noteOrigin: typeof fetch = (url, init) => {
+    origins.push(new URL(url instanceof Request ? url.url : url).origin);
+    return fetch(url, init);
+  };
+  const plain = createClient({ address: broker.address, env: {}, fetch: noteOrigin });
   onTestFinished(async () => {
     await plain.close();
     await broker.close();
   });
   const written = async () => (await broker.records()).map(({ value }) => value);
   const isLeaked = async () => JSON.stringify(await written(), (_name, part) => (typeof part === 'bigint' ? 0 : part)).includes(NEW_IBAN);
-  return { broker, client: broker.client, plain, codec, isLeaked };
+  const post = async (path: string, body: object) => {
+    // The client's first search finds the port of the REST API.
+    if (origins.length === 0) await Array.fromAsync(plain.variables.search({}));
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+    return (await fetch(`${origins[0]}/v2/${path}`, request)).text();
+  };
+  return { broker, client: broker.client, plain, codec, post, isLeaked };
 }
 
 test('variables and user tasks keep a sealed name sealed at any depth', async () => {
@@ -44,6 +57,59 @@ test('variables and user tasks keep a sealed name sealed at any depth', async ()
   await plain.setVariables({ elementInstanceKey, variables: { iban: null } });
   await plain.completeUserTask({ userTaskKey, variables: { iban: 'no secret' } });
   expect(await isLeaked()).toBe(false);
+});
+
+test('a message cannot replace a sealed value of the instance that waits for it', async () => {
+  const { client, plain, post, isLeaked } = await begin();
+  await client.deploy(
+    await defineProcess('p', {}, (flow) => flow.message('paid', { correlationKey: '=order' }).userTask('check')).toResources(),
+  );
+  await client.createInstance({ processId: 'p', variables: { customerId: 17, order: 'a', iban: IBAN } });
+  await expect.poll(() => post('message-subscriptions/search', {}), { timeout: 50_000 }).toContain('paid');
+  const message = { name: 'paid', correlationKey: 'a', variables: { iban: NEW_IBAN } };
+  for (const path of ['publication', 'correlation']) expect(await post(`messages/${path}`, message)).toContain(REFUSAL);
+  await expect(plain.publishMessage(message)).rejects.toThrow(REFUSAL);
+  await client.correlateMessage({ ...message, variables: { customerId: 17, iban: NEW_IBAN } });
+  expect(await isLeaked()).toBe(false);
+});
+
+test("a job's outcome over REST cannot either, and the job stays open", async () => {
+  const { client, post, isLeaked } = await begin();
+  const { key } = await client.enqueue('pay', { customerId: 17, iban: IBAN });
+  const { jobs } = JSON.parse(await post('jobs/activation', { type: 'pay', timeout: 60_000, maxJobsToActivate: 1 }));
+  const path = `jobs/${jobs[0].jobKey}`;
+  const variables = { iban: NEW_IBAN };
+  expect(await post(`${path}/completion`, { variables })).toContain(REFUSAL);
+  expect(await post(`${path}/failure`, { variables, retries: 1 })).toContain(REFUSAL);
+  expect(await post(`${path}/error`, { variables, errorCode: 'closed' })).toContain(REFUSAL);
+  await post(`${path}/completion`, { variables: { isPaid: true } });
+  expect([await client.result(key), await isLeaked()]).toEqual([{ isPaid: true }, false]);
+});
+
+test('a worker without the codec is not refused, because it would repeat its work', async () => {
+  const { client, plain, post } = await begin();
+  const { key } = await client.enqueue('pay', { customerId: 17, iban: IBAN });
+  const { jobs } = JSON.parse(await post('jobs/activation', { type: 'pay', timeout: 60_000, maxJobsToActivate: 1 }));
+  await plain.completeJob({ jobKey: jobs[0].jobKey, variables: { iban: 'none' } });
+  expect(await client.result(key)).toEqual({ iban: 'none' });
+});
+
+test("the worker's log has no opened value, also if onFailure throws", async () => {
+  const { broker, client } = await begin();
+  const lines: unknown[] = [];
+  const write = (_message: string, fields?: object) => void lines.push(fields);
+  const log = { debug() {}, info() {}, warn() {}, error: write };
+  const running = broker
+    .worker({ log, onFailure: ({ variables }) => Promise.reject(new Error('not told', { cause: new Error(`no ${variables['iban']}`) })) })
+    .task('pay', ({ variables }) => Promise.reject(new NonRetryable(`no ${variables['iban']}`)))
+    .run();
+  await client.enqueue('pay', { customerId: 17, iban: IBAN });
+  await expect.poll(() => lines, { timeout: 50_000 }).toHaveLength(2);
+  await running.drain();
+  expect(lines.map((line) => [inspect(line).includes('no <sealed>'), inspect(line).includes(IBAN)])).toEqual([
+    [true, false],
+    [true, false],
+  ]);
 });
 
 test.each(['incident', 'fail'] as const)('a retry with a new input does so too (%s)', async (onExhausted) => {

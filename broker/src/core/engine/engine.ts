@@ -7,7 +7,7 @@ import { gate } from './bpmn/suspension/gate.ts';
 import { processorOf } from './commands/index.ts';
 import { answerStays } from './commands/journal-stay.ts';
 import { raiseOldPartition } from './commands/raise-old-data.ts';
-import { refuseUnsealing } from './commands/sealed-variables.ts';
+import { refuseUnsealing, screenedVariables } from './commands/sealed-variables.ts';
 import { postponeMoves } from './fleet/move/follow-ups.ts';
 import { callerObstacle } from './fleet/move/obstacles.ts';
 import { markedIfMoved } from './fleet/move/old-keys.ts';
@@ -128,7 +128,7 @@ export class Engine {
    */
   screen(command: AnyRecord): Step {
     return this.#dryRun(command, (p) => {
-      const refusal = refuseForeignTenant(this.state, command) === undefined ? refuseUnsealing(p) : undefined;
+      const refusal = refuseForeignTenant(this.state, command) === undefined ? refuseUnsealing(p, screenedVariables(command)) : undefined;
       if (refusal !== undefined) p.reject(refusal);
     });
   }

@@ -4,7 +4,7 @@
  */
 import { ENVELOPE_MEMBER } from '../../feel/envelope.ts';
 import { documentMembers } from '../../protocol/document.ts';
-import { NO_KEY } from '../../protocol/key.ts';
+import { counterOfKey, NO_KEY, partitionOfKey } from '../../protocol/key.ts';
 import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import { isAllowed } from '../../protocol/values/schedule.ts';
 import type { Processing } from '../processing/processing.ts';
@@ -49,9 +49,18 @@ export function replacingVariables(command: AnyCommand): string {
   }
 }
 
-/** Refuses a command whose variables would unseal those of the same names in its scopes, or above them. */
-export function refuseUnsealing(p: Processing): Rejection | undefined {
-  const given = replacingVariables(p.command);
+/**
+ * The same, and also the variables of a message or of a job's outcome. These are checked only before the append, and only on request:
+ * workers, partitions and clusters send them too, and would repeat or lose work if processing rejected them.
+ */
+export function screenedVariables(command: AnyCommand): string {
+  const isOffered = command.valueType === 'JOB' || command.valueType === 'MESSAGE' || command.valueType === 'MESSAGE_CORRELATION';
+  if (!isOffered) return replacingVariables(command);
+  return command.value.variables === '{}' ? '' : command.value.variables;
+}
+
+/** Refuses a command whose variables, the JSON object `given`, would unseal those of the same names in its scopes, or above them. */
+export function refuseUnsealing(p: Processing, given = replacingVariables(p.command)): Rejection | undefined {
   if (given === '') return undefined;
   const scopes = new Set(scopesOf(p, p.command));
   for (const key of scopes) {
@@ -73,6 +82,13 @@ function scopesOf(p: Processing, command: AnyRecord): readonly number[] {
     const { scopeKey, replacesNested } = command.value;
     return replacesNested && p.state.elements.get(scopeKey) !== undefined ? nestedScopes(p, scopeKey) : [scopeKey];
   }
+  if (command.valueType === 'MESSAGE' || command.valueType === 'MESSAGE_CORRELATION') {
+    const { tenantId, name, correlationKey } = command.value;
+    return p.state.messageSubscriptions
+      .firstFreeOfEach(tenantId, name, correlationKey)
+      .flatMap(({ elementInstanceKey: key }) => (partitionOfKey(key) === p.config.partition ? counterOfKey(key) : []));
+  }
+  if (command.valueType === 'JOB') return [p.state.jobs.get(command.key)?.value.elementInstanceKey ?? NO_KEY];
   if (command.valueType !== 'RUN') return [p.state.userTasks.get(command.key)?.value.elementInstanceKey ?? NO_KEY];
   const { key, value: asked } = command;
   return [openRun(p, key), ...(asked.businessId === '' ? [] : openRunsWith(p, asked))].flatMap((run) =>

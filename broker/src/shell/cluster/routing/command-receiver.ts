@@ -39,8 +39,8 @@ export class CommandReceiver {
    */
   async submit(submission: Submission, signal?: AbortSignal): Promise<Outcome> {
     if (submission.isRepeated) return this.#repeat(submission, signal);
-    const { command, exempt, allowance, requestId } = submission;
-    return this.#outcomeOf(await this.#partition.submit(command, { exempt, allowance, signal, requestId }));
+    const { command, exempt, allowance, keepsSealed, requestId } = submission;
+    return this.#outcomeOf(await this.#partition.submit(command, { exempt, allowance, keepsSealed, signal, requestId }));
   }
 
   /**

@@ -101,13 +101,17 @@ export class CommandSender {
   }
 
   /** Submits a command to the leader, and repeats it for a short time if the leader changes or does not answer. */
-  async submit(command: AnyCommand, { exempt = false, allowance, waitsForLeader = true, signal }: SubmitOptions = {}): Promise<Answer> {
+  async submit(
+    command: AnyCommand,
+    { exempt = false, allowance, keepsSealed, waitsForLeader = true, signal }: SubmitOptions = {},
+  ): Promise<Answer> {
     const submission: Submission = {
       partitionId: this.#partitionId,
       command,
       requestId: this.#parts.nextRequestId(),
       exempt,
       allowance,
+      keepsSealed,
       isCancellable: signal !== undefined,
       knownPosition: this.#knownPosition,
       isRepeated: false,

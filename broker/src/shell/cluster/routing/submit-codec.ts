@@ -13,6 +13,7 @@ export interface Submission {
   readonly exempt: boolean;
   /** Set if the command creates a run on behalf of accepted work, which is admitted more readily. An older leader treats it as new work. */
   readonly allowance?: SubmitOptions['allowance'];
+  readonly keepsSealed?: SubmitOptions['keepsSealed'];
   /** Whether the caller may cancel the request before it is answered. */
   readonly isCancellable: boolean;
   /** A position that was known to be committed before the first attempt. If the command is in the log, it comes after this position. */
@@ -39,7 +40,8 @@ const IS_EXEMPT = 1;
 const IS_CANCELLABLE = 2;
 const IS_REPEATED = 4;
 const HAS_CAUSE = 8;
-/** The index of the allowance is stored in the two bits above the flags. */
+const KEEPS_SEALED = 64;
+/** The index of the allowance is stored in the two bits above HAS_CAUSE. */
 const ALLOWANCE = [undefined, 'retry', 'handler'] as const;
 const ALLOWANCE_SHIFT = 4;
 const KINDS = ['record', 'exhausted', 'tooLarge', 'unavailable'] as const;
@@ -58,6 +60,7 @@ export function encodeSubmission({
   requestId,
   exempt,
   allowance,
+  keepsSealed,
   isCancellable,
   knownPosition,
   isRepeated,
@@ -66,7 +69,7 @@ export function encodeSubmission({
   scratch.varint(partitionId);
   const { cause } = command;
   const flags = (exempt ? IS_EXEMPT : 0) | (isCancellable ? IS_CANCELLABLE : 0) | (isRepeated ? IS_REPEATED : 0) | (cause ? HAS_CAUSE : 0);
-  scratch.byte(flags | (ALLOWANCE.indexOf(allowance) << ALLOWANCE_SHIFT));
+  scratch.byte(flags | (ALLOWANCE.indexOf(allowance) << ALLOWANCE_SHIFT) | (keepsSealed ? KEEPS_SEALED : 0));
   scratch.varint(knownPosition);
   writeRecord(scratch, commandRecord(command, requestId));
   if (cause !== undefined) {
@@ -90,6 +93,7 @@ export function decodeSubmission(bytes: Uint8Array): Submission {
     requestId,
     exempt: (bits & IS_EXEMPT) !== 0,
     allowance: ALLOWANCE[(bits >> ALLOWANCE_SHIFT) & 3],
+    keepsSealed: bits & KEEPS_SEALED ? true : undefined,
     isCancellable: (bits & IS_CANCELLABLE) !== 0,
     knownPosition,
     isRepeated: (bits & IS_REPEATED) !== 0,

@@ -86,6 +86,11 @@ export interface SubmitOptions {
    */
   readonly allowance?: 'retry' | 'handler' | undefined;
   /**
+   * Refuses a message or a job's outcome that has a plain value for an encrypted variable of its target. A leader of an older release
+   * ignores this. Other commands that replace variables are always checked.
+   */
+  readonly keepsSealed?: boolean | undefined;
+  /**
    * Ends the wait for the answer. The command may still take effect. Only for commands that await the result of a
    * process instance: another one could be applied twice when its leader changes.
    */

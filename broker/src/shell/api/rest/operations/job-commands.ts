@@ -257,6 +257,7 @@ export const jobCommands: readonly Operation[] = [
     body: object({ variables: optional(document), result: optional(result), jobLeaseToken }),
     request: (body, { jobKey = 0n }) => ({
       jobKey,
+      keepsSealed: true,
       variables: body.variables ?? '',
       jobLeaseToken: body.jobLeaseToken,
       result: body.result === undefined ? undefined : jobResult(body.result),
@@ -277,6 +278,7 @@ export const jobCommands: readonly Operation[] = [
     }),
     request: (body, { jobKey = 0n }) => ({
       jobKey,
+      keepsSealed: true,
       retries: body.retries ?? 0,
       errorMessage: body.errorMessage ?? '',
       retryBackOff: BigInt(body.retryBackOff ?? 0),
@@ -291,7 +293,13 @@ export const jobCommands: readonly Operation[] = [
     summary: 'Throws a BPMN error at the element of a job.',
     rpc: throwError,
     body: object({ errorCode: text, errorMessage: optional(text), variables: optional(document), jobLeaseToken }),
-    request: ({ errorMessage = '', variables = '', ...rest }, { jobKey = 0n }) => ({ ...rest, jobKey, errorMessage, variables }),
+    request: ({ errorMessage = '', variables = '', ...rest }, { jobKey = 0n }) => ({
+      ...rest,
+      jobKey,
+      keepsSealed: true,
+      errorMessage,
+      variables,
+    }),
   }),
   command({
     id: 'updateJob',

@@ -7,7 +7,7 @@ import type { CommandRpc } from '../context/command-rpc.ts';
 import { operations } from '../operations/operations.ts';
 import { type Codec, commandCodec, OUTCOME } from '../requests/command-codec.ts';
 import { checkedVariables } from '../requests/request-fields.ts';
-import { jobCommand, type OfJob } from './job-command.ts';
+import { jobCommand, keepsSealed, type OfJob } from './job-command.ts';
 import { jobResult } from './job-result.ts';
 
 const NO_BYTES = Buffer.alloc(0);
@@ -20,6 +20,7 @@ export const completeJob: CommandRpc<CompleteJobRequest & OfJob, CompleteJobResp
   operation: operations.completeJob,
   codec: commandCodec(CompleteJobRequest, NO_FIELDS, OUTCOME),
   keyOf: ({ jobKey }) => jobKey,
+  keepsSealed,
   prepare(request) {
     const variables = checkedVariables(request.variables);
     if (isProblem(variables)) return variables;

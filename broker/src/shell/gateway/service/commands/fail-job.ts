@@ -12,7 +12,7 @@ import { operations } from '../operations/operations.ts';
 import { commandCodec, type Message, OUTCOME } from '../requests/command-codec.ts';
 import { jobOptionsOf, unsetOptionsOf } from '../requests/job-options.ts';
 import { checkedVariables, durationMs } from '../requests/request-fields.ts';
-import { jobCommand, type OfJob } from './job-command.ts';
+import { jobCommand, keepsSealed, type OfJob } from './job-command.ts';
 
 /**
  * The encoding of a failure between proxy and cluster. Zeebe's request has no field for the stack trace or the worker's options, so they
@@ -29,6 +29,7 @@ export const failJob: CommandRpc<FailJobRequest & OfJob & Partial<FailureDetails
   operation: operations.failJob,
   codec: commandCodec(FAILURE, FailJobResponse, OUTCOME),
   keyOf: ({ jobKey }) => jobKey,
+  keepsSealed,
   prepare(request) {
     const variables = checkedVariables(request.variables);
     if (isProblem(variables)) return variables;

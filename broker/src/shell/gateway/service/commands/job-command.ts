@@ -13,6 +13,12 @@ export interface OfJob {
   readonly jobKey: bigint;
   readonly jobLeaseToken?: string | undefined;
   readonly operationReference?: bigint | undefined;
+  /** Set by the REST API. Workers' protocols do not have it, because a worker would repeat finished work after a refusal. */
+  readonly keepsSealed?: boolean;
+}
+
+export function keepsSealed(request: OfJob): boolean {
+  return request.keepsSealed === true;
 }
 
 export function readToken(given: string): { readonly leaseToken: string; readonly wasCutOff: boolean } {

@@ -26,6 +26,7 @@ export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> 
   operation: operations.publishMessage,
   codec: commandCodec(PublishMessageRequest, PublishMessageResponse),
   routingKeyOf: ({ message }) => message?.correlationKey ?? '',
+  keepsSealed: () => true,
   prepare({ message, requestId, bufferForOpen }, context) {
     const refusal = requestIdRefusal(requestId);
     if (refusal !== undefined) return refusal;
@@ -56,6 +57,7 @@ export const correlate: CommandRpc<CorrelateMessageRequest, CorrelateMessageResp
   operation: operations.correlateMessage,
   codec: commandCodec(CorrelateMessageRequest, CorrelateMessageResponse),
   routingKeyOf: ({ correlationKey }) => correlationKey,
+  keepsSealed: () => true,
   prepare(request, context) {
     const refusal = requestIdRefusal(request.requestId);
     if (refusal !== undefined) return refusal;

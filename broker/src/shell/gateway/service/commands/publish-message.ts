@@ -15,6 +15,7 @@ export const publishMessage: CommandRpc<PublishMessageRequest, PublishMessageRes
   operation: operations.publishMessage,
   codec: commandCodec(PublishMessageRequest, PublishMessageResponse),
   routingKeyOf: ({ correlationKey }) => correlationKey,
+  keepsSealed: () => true,
   prepare(request, context) {
     const variables = checkedVariables(request.variables);
     if (isProblem(variables)) return variables;

@@ -6,13 +6,14 @@ import type { CommandRpc } from '../context/command-rpc.ts';
 import { operations } from '../operations/operations.ts';
 import { commandCodec, OUTCOME } from '../requests/command-codec.ts';
 import { checkedVariables } from '../requests/request-fields.ts';
-import { jobCommand, type OfJob } from './job-command.ts';
+import { jobCommand, keepsSealed, type OfJob } from './job-command.ts';
 
 export const throwError: CommandRpc<ThrowErrorRequest & OfJob, ThrowErrorResponse> = {
   name: 'ThrowError',
   operation: operations.throwError,
   codec: commandCodec(ThrowErrorRequest, ThrowErrorResponse, OUTCOME),
   keyOf: ({ jobKey }) => jobKey,
+  keepsSealed,
   prepare(request) {
     const variables = checkedVariables(request.variables);
     if (isProblem(variables)) return variables;

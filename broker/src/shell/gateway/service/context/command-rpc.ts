@@ -59,6 +59,8 @@ export interface CommandSteps<Request, Response> {
   resultTimeoutOf?(request: Request): bigint | undefined;
   /** Whether the request creates a run on behalf of accepted work, which is admitted more readily than new work when space is short. */
   allowanceOf?(request: Request): SubmitOptions['allowance'];
+  /** Whether the leader refuses this message or outcome if it has a plain value for an encrypted variable of its target. */
+  keepsSealed?(request: Request): boolean;
   /** Checks the request and makes the command. Nothing was written when it returns a refusal. */
   prepare(request: Request, context: GatewayContext): AnyCommand | Refusal;
   /** For a command that does more than its operation says: refuses it, or returns it limited to what the caller may do. */

@@ -137,6 +137,7 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     return partition.submit(command, {
       exempt: this.rpc.operation.endsWork,
       allowance: this.rpc.allowanceOf?.(this.request),
+      keepsSealed: this.rpc.keepsSealed?.(this.request),
       waitsForLeader: this.#triesLeft <= 0,
       signal: this.#abort?.signal,
     });

@@ -128,13 +128,13 @@ export class Admission {
     });
   }
 
-  #enqueue(command: AnyCommand, { signal, requestId, exempt }: SubmitOptions, bytes: number): Promise<Answer> {
+  #enqueue(command: AnyCommand, { signal, requestId, exempt, keepsSealed }: SubmitOptions, bytes: number): Promise<Answer> {
     return new Promise((resolve) => {
       const id = this.#parts.requests.add(resolve, signal, requestId);
       if (isWatch(command) && this.#queues.committed.processUnwritten(command, id)) return;
       // A worker waits only briefly for a report, and an outcome that overtook it would make the engine reject it.
       const endsWork = exempt === true || command.valueType === 'JOB_PROGRESS';
-      this.#queues.inbox.add({ command, requestId: id, bytes, endsWork });
+      this.#queues.inbox.add({ command, requestId: id, bytes, endsWork, keepsSealed });
       this.#queues.committed.forecast.waiting(command);
       this.#pacer.wake();
     });

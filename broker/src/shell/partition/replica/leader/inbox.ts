@@ -59,6 +59,8 @@ export interface WaitingCommand {
    * Whether it ends work, like a job outcome or a cancellation. Also true of a progress report, which its job's outcome must not overtake.
    */
   readonly endsWork: boolean;
+  /** See `SubmitOptions.keepsSealed`. */
+  readonly keepsSealed?: boolean | undefined;
 }
 
 /** Estimates the size of an encoded command by the members that clients can make large. */

@@ -1,5 +1,5 @@
 /** Keeps readable values for sealed variables out of the log. A rejection by the engine would come too late: the log has the command then. */
-import { replacingVariables } from '../../../../core/engine/commands/sealed-variables.ts';
+import { replacingVariables, screenedVariables } from '../../../../core/engine/commands/sealed-variables.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import type { Answer } from '../partition.ts';
 import { commandRecordOf } from './command-records.ts';
@@ -9,8 +9,8 @@ import type { LoopPhase } from './loop-phase.ts';
 
 const BEHIND: Answer = { kind: 'exhausted', reason: 'the partition is reading too many instances from the disk; retry later' };
 
-export function needsScreening({ command }: WaitingCommand): boolean {
-  return replacingVariables(command) !== '';
+export function needsScreening({ command, keepsSealed }: WaitingCommand): boolean {
+  return (keepsSealed ? screenedVariables(command) : replacingVariables(command)) !== '';
 }
 
 /**
