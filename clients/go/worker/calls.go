@@ -81,7 +81,7 @@ func CallWith[In, Out any](
 		return *new(Out), err
 	}
 	if r.old != nil {
-		// An earlier SDK release began this journal. Its handler expects a child without attempts to get an incident, and waits for it.
+		// An earlier SDK release began this journal. Its handler expects to keep waiting when a child has used up its attempts.
 		job.Options.OnExhausted = cmp.Or(job.Options.OnExhausted, millrace.ExhaustedIncident)
 	}
 	return callEntry[Out](ctx, name, input, options.entry(job.Type, job.Options))
