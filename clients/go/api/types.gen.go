@@ -3644,7 +3644,7 @@ type Schedule struct {
 	// Times that wait for the end of a run.
 	Waiting int32
 
-	// Times that Overlap has skipped since the last run began.
+	// Times that were skipped or missed since the last run began.
 	Skipped int32
 
 	// The run whose failure has paused it.

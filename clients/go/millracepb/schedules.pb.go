@@ -480,7 +480,7 @@ type Schedule struct {
 	LastRun *ScheduleRun `protobuf:"bytes,6,opt,name=last_run,json=lastRun,proto3" json:"last_run,omitempty"`
 	// Times that wait for the end of a run.
 	Waiting int32 `protobuf:"varint,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	// Times that `overlap` has skipped since the last run began.
+	// Times that were skipped or missed since the last run began.
 	Skipped int32 `protobuf:"varint,8,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	// The run whose failure has paused it.
 	PausedByRunKey *int64 `protobuf:"varint,9,opt,name=paused_by_run_key,json=pausedByRunKey,proto3,oneof" json:"paused_by_run_key,omitempty"`

@@ -2352,7 +2352,7 @@ class Schedule:
     waiting: int
     """Times that wait for the end of a run."""
     skipped: int
-    """Times that `overlap` has skipped since the last run began."""
+    """Times that were skipped or missed since the last run began."""
     paused_by_run_key: int | None = None
     """The run whose failure has paused it."""
 

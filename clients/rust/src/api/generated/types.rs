@@ -6302,7 +6302,7 @@ pub struct Schedule {
     pub last_run: Option<ScheduleRun>,
     /// Times that wait for the end of a run.
     pub waiting: i32,
-    /// Times that `overlap` has skipped since the last run began.
+    /// Times that were skipped or missed since the last run began.
     pub skipped: i32,
     /// The run whose failure has paused it.
     pub paused_by_run_key: Option<i64>,

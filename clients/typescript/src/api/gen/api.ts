@@ -3750,7 +3750,7 @@ export declare namespace Api {
     readonly lastRun?: ScheduleRun | undefined;
     /** Times that wait for the end of a run. */
     readonly waiting: number;
-    /** Times that `overlap` has skipped since the last run began. */
+    /** Times that were skipped or missed since the last run began. */
     readonly skipped: number;
     /** The run whose failure has paused it. */
     readonly pausedByRunKey?: Key<'processInstance'> | undefined;

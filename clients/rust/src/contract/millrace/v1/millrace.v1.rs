@@ -6553,7 +6553,7 @@ pub struct Schedule {
     /// Times that wait for the end of a run.
     #[prost(int32, tag="7")]
     pub waiting: i32,
-    /// Times that `overlap` has skipped since the last run began.
+    /// Times that were skipped or missed since the last run began.
     #[prost(int32, tag="8")]
     pub skipped: i32,
     /// The run whose failure has paused it.

@@ -68,7 +68,7 @@ public final class Schedule {
     return this.waiting;
   }
 
-  /** Times that {@code overlap} has skipped since the last run began. */
+  /** Times that were skipped or missed since the last run began. */
   public int skipped() {
     return this.skipped;
   }
