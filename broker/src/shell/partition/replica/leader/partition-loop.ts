@@ -216,6 +216,9 @@ export class PartitionLoop {
   /** Appends what waits as one batch, and commits it. False: the loop must stop or pause. */
   async #appendAndCommit(): Promise<boolean> {
     const { clock, replication } = this.#parts;
+    this.#pacer.appending();
+    // This queues the activations of expected jobs, so it must precede the taking of the batch.
+    this.#committed.forecast.endBatch();
     let nowMs = clock.nowMs();
     let waiting = this.#committed.isEmpty ? this.#admission.take(nowMs) : [];
     if (waiting.some(needsScreening)) {
@@ -224,8 +227,6 @@ export class PartitionLoop {
       if (isProblem(passed) || this.#phase.hasStopped) return false;
       [waiting, nowMs] = [passed, clock.nowMs()];
     }
-    this.#pacer.appending();
-    this.#committed.forecast.endBatch();
     const refused = this.#next.append(waiting, nowMs);
     if (refused?.kind === 'disk-full') {
       this.#admission.refuseAll({ kind: 'exhausted', reason: DISK_FULL_REASON });
