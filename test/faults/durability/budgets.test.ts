@@ -113,23 +113,19 @@ test('instances that wait in memory make room for messages, and the state stays 
 test.each([
   ['one byte', body],
   ['two bytes', '€'.repeat(body.length / 2)],
-])(
-  'buffered messages with %s a character are refused until they expire, also after a restart, and accepted jobs end',
-  async (_name, text) => {
-    const first = await start(newRemains(), budgetsThatKeepMessages());
-    await first.pile(3, create);
-    const bytes = body.length * (await first.pile(100, () => publish(text)));
-    expect(bytes / BUDGET_BYTES).toBeGreaterThan(0.85);
-    expect(bytes / BUDGET_BYTES).toBeLessThan(1);
-    await first.partition.close();
-    const { store, elapsedMs } = first.partition;
-    const { partition, pile } = await start({ disk: first.remains.disk, store: store.crash(0), elapsedMs }, budgetsThatKeepMessages());
-    expect(await partition.submit(publish(text))).toMatchObject({ kind: 'exhausted', reason: expect.stringContaining('memory') });
-    expect(await completeAll(partition)).toBe(3);
-    await partition.pass(70_000);
-    expect(await pile(10, () => publish(text))).toBe(10);
-  },
-);
+])('buffered messages with %s a character are refused until they expire, also after a restart, and jobs go on', async (_name, text) => {
+  const first = await start(newRemains(), budgetsThatKeepMessages());
+  const bytes = body.length * (await first.pile(100, () => publish(text)));
+  expect(bytes / BUDGET_BYTES).toBeGreaterThan(0.6);
+  expect(bytes / BUDGET_BYTES).toBeLessThan(0.85);
+  await first.partition.close();
+  const { store, elapsedMs } = first.partition;
+  const { partition, pile } = await start({ disk: first.remains.disk, store: store.crash(0), elapsedMs }, budgetsThatKeepMessages());
+  expect(await partition.submit(publish(text))).toMatchObject({ kind: 'exhausted', reason: expect.stringContaining('memory') });
+  expect(await pile(3, create)).toBe(3);
+  await partition.pass(70_000);
+  expect(await pile(10, () => publish(text))).toBe(10);
+});
 
 test('messages of three times the budget are paged out, keep their ids over a restart, and expire', async () => {
   const variables = JSON.stringify({ body });
@@ -192,7 +188,7 @@ test('equal messages count each, although a batch of the log has their text once
   const message = publish(body);
   for (let round = 0; round < 8; round++) await partition.all(Array.from({ length: 12 }, () => partition.partition.submit(message)));
   await partition.pass(6_000);
-  expect(metrics['memoryBytes']).toBeLessThan(1.1 * BUDGET_BYTES);
+  expect(metrics['memoryBytes']).toBeLessThan(0.85 * BUDGET_BYTES);
 });
 
 test('jobs that back off faster than they are paged out do not bring the whole backlog into memory', async () => {

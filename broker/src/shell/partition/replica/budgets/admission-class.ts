@@ -75,6 +75,11 @@ export function diskShareOf(command: AnyCommand, admissionClass: AdmissionClass)
   return (admissionClass === 'finish' || isWatch(command)) && !hasPayload(command) ? UNLIMITED : CLASS_LIMITS[admissionClass].disk;
 }
 
+/** Whether the command is a message that nobody waits for, and that would stay in the buffer. */
+export function wouldBeBuffered({ valueType, value }: AnyCommand, state: State): boolean {
+  return valueType === 'MESSAGE' && (value.timeToLive > 0 || value.openAt >= 0) && !state.messageSubscriptions.mayAwait(value);
+}
+
 /** Returns the length of all strings and byte arrays in a value, at any depth, so that no new field of a record can be forgotten. */
 export function dataBytes(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length;

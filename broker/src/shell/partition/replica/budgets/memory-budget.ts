@@ -21,6 +21,8 @@ const BUDGET_BYTES_MIN = 24 * MIB;
 const PAGEABLE_SHARE = { ofRest: 1 / 8, min: 1 / 32 };
 /** A limit counts as cleared only at this share of it. Otherwise each new row would cause another eviction, or another warning. */
 const LOW_WATERMARK = 3 / 4;
+/** Buffered messages may stay for days, and no worker can free them. They are refused at this share, so that jobs can still start. */
+const BUFFER_SHARE = 3 / 4;
 /** Above this share of the budget, workers get no jobs that are paged out. It leaves room for the commands of the jobs that run. */
 const JOBS_HELD_FROM = 1.25;
 /**
@@ -100,6 +102,11 @@ export class MemoryBudget {
   /** Whether a command of this class fits. `comingBytes`: its size, plus that of accepted commands which no state reflects yet. */
   admits(admissionClass: AdmissionClass, comingBytes: number): boolean {
     return this.#sum.all + comingBytes <= CLASS_LIMITS[admissionClass].memory * this.bytes;
+  }
+
+  /** Whether a message fits that must be buffered. Instances do not count, because they can be paged out or end. */
+  admitsBuffered(comingBytes: number): boolean {
+    return this.#sum.all - this.#sum.instances + comingBytes <= BUFFER_SHARE * this.bytes;
   }
 
   /** Notes what a replica has in memory, and returns its bytes. */

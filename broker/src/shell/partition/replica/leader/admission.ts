@@ -11,7 +11,7 @@ import { isRead, isWatch } from '../../../../core/protocol/command-intents.ts';
 import { withoutHints } from '../../../../core/protocol/hints.ts';
 import type { AnyCommand, CommandOf } from '../../../../core/protocol/record.ts';
 import { job, ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
-import { type AdmissionClass, admissionClassOf, dataBytes, diskShareOf } from '../budgets/admission-class.ts';
+import { type AdmissionClass, admissionClassOf, dataBytes, diskShareOf, wouldBeBuffered } from '../budgets/admission-class.ts';
 import type { MemoryBudget } from '../budgets/memory-budget.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
@@ -145,6 +145,8 @@ export class Admission {
     if (this.#pacer.isPaused) return DISK_FULL_REASON;
     const { disk, pages, engine } = this.#parts;
     const { inbox } = this.#queues;
+    const isBufferFull = command.valueType === 'MESSAGE' && pages.memory?.budget.admitsBuffered(this.#withComing(bytes)) === false;
+    if (isBufferFull && options.exempt !== true && wouldBeBuffered(command, engine.state)) return pages.memory?.budget.refused();
     // While there is room for new work, the class of a command does not matter.
     if (disk.refusal(bytes, inbox.bytes) === undefined && this.#memoryAdmits('start', bytes)) return undefined;
     const admissionClass = admissionClassOf(command, engine.state, options);
@@ -167,10 +169,13 @@ export class Admission {
   }
 
   #memoryAdmits(admissionClass: AdmissionClass, bytes: number): boolean {
+    return this.#parts.pages.memory?.budget.admits(admissionClass, this.#withComing(bytes)) ?? true;
+  }
+
+  /** Adds the bytes of accepted commands that the memory budget has not counted yet. */
+  #withComing(bytes: number): number {
     const { pages, requests } = this.#parts;
-    if (pages.memory === undefined) return true;
-    const { budget, unweighedBytes } = pages.memory;
-    return budget.admits(admissionClass, bytes + unweighedBytes + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size);
+    return bytes + (pages.memory?.unweighedBytes ?? 0) + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size;
   }
 
   /** Refuses an activation that would load jobs into a full memory. The job dispatch repeats it after a pause. */
