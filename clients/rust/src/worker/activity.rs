@@ -12,7 +12,7 @@ static SESSIONS: Mutex<Vec<Weak<Session>>> = Mutex::new(Vec::new());
 /// A snapshot. It changes whenever a worker begins or ends a job or a step.
 #[derive(Default, PartialEq)]
 pub(crate) struct Activity {
-    /// The job types that are not paused.
+    /// The job types that the workers take now: neither paused nor held back by a circuit breaker.
     pub(crate) job_types: Vec<String>,
     pub(crate) held: usize,
     /// A worker connects, or writes an outcome or a journal.

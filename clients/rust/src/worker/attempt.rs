@@ -42,7 +42,7 @@ impl Drop for Contained {
     }
 }
 
-/// Whether a handler has failed. A BPMN error is a result.
+/// Whether a handler has failed. A BPMN error is a business result, and no failure.
 fn is_failure(result: &Result<String, JobError>) -> bool {
     result.as_ref().is_err_and(|error| error.bpmn_code().is_none())
 }
@@ -83,7 +83,7 @@ impl Drop for Unfinished<'_> {
     }
 }
 
-/// Calls the handler with a signal of its own, and the checkpoints of earlier attempts.
+/// Calls the handler with a signal of its own. Its variables include those that earlier attempts have saved as checkpoints.
 pub(super) async fn attempt(handler: Handler, mut job: Job<String>, limit: Option<Duration>) -> Result<String, JobError> {
     let (claim, of_job) = (job.claim.clone(), job.signal.clone());
     if let Some(reason) = of_job.peek() {

@@ -43,7 +43,7 @@ pub(super) struct CircuitTriage {
     streak: u64,
     was_trial_retry: bool,
     search: Option<Search>,
-    /// Until this time, trying a fresh job at once also resets the search.
+    /// Until this time, the search begins anew whenever a fresh job is taken as the trial without a search.
     restarts_until: Option<Instant>,
     /// The longest time into a first pass at which retries or previously seen jobs still arrived.
     reach: Duration,
@@ -76,7 +76,8 @@ impl CircuitTriage {
         let is_deep = self.failed_trials % DEEP_TRIAL_INTERVAL == DEEP_TRIAL_INTERVAL - 1;
         let short = open_for.min(PASS_MIN.max(open_for / 10));
         if failures == 0 && (!is_deep || self.was_trial_retry) {
-            // This trial may decide nothing, and must not use up the pass that looks for the jobs behind it.
+            // A fresh job is the trial at once. It may end without a result that counts, and then the search must not have lost its time to
+            // it, so the search begins anew.
             if now < *self.restarts_until.get_or_insert(now + STRETCH_MAX * short) {
                 self.search = None;
             }

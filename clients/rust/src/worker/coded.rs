@@ -16,7 +16,7 @@ use crate::Error;
 use crate::contract::millrace::v1::NewEntry;
 use crate::contract::millrace::v1::outcome::Kind;
 
-/// No try to store a result begins after this time.
+/// How long the worker keeps retrying to store a result while a store is down. No further try begins after that.
 const OUTAGE_MAX: Duration = Duration::from_secs(60);
 pub(super) const STORES_LATE: &str = "the stores of the codec have not answered within the timeout";
 

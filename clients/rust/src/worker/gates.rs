@@ -19,7 +19,7 @@ use crate::Error;
 use crate::contract::millrace::v1::FailOutcome;
 use crate::contract::millrace::v1::outcome::Kind;
 
-/// A trial may run for ten times `open_for`, and at least so long.
+/// A trial job may run for ten times the breaker's `open_for`, or for this time if that is longer.
 const TRIAL_TIME_MIN: Duration = Duration::from_secs(5);
 
 #[derive(Default)]

@@ -1,4 +1,4 @@
-//! Leaves the outcome of a job to another program.
+//! Lets a handler end without an outcome, so that another program can complete or fail the job later.
 
 use std::future::pending;
 use std::time::Duration;

@@ -162,7 +162,7 @@ impl Session {
         }
     }
 
-    /// The same, once for each job type.
+    /// The same, but each message only once for each job type.
     pub(super) fn warn_once(&self, claim: &Arc<Claim>, code: &str, message: &str) {
         let mut state = self.lock();
         if state.warned.len() >= WARNINGS_MAX {

@@ -79,9 +79,9 @@ impl<T> Job<T> {
     /// Saves a checkpoint: variables local to the element, which the next attempt of the job finds among its
     /// own. Checkpoints are written in order and before the outcome, and each call to the broker takes 10 s at most.
     ///
-    /// The result says whether the broker has it. A failure is logged as `worker-progress-failed`, and does not
-    /// fail the job. For a job that a test has made, nothing happens and the result is `true`. The same holds between
-    /// [steps](Self::step), where the journal keeps the position.
+    /// The result says whether the broker has it. A failure is logged as `worker-progress-failed`, and does not fail the job. For a job
+    /// that a test has made, nothing happens and the result is `true`. The same holds between [durable steps](Self::step): the job's
+    /// journal already records how far the handler has come, and a changed variable could send its replay another way.
     pub fn progress<V: Serialize>(&self, variables: &V) -> impl Future<Output = bool> + Send + use<T, V> {
         let (claim, text, signal) = (self.claim.clone(), object_text(variables), self.signal.clone());
         let (key, job_type) = (self.key, self.job_type.clone());

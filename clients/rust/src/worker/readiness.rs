@@ -7,14 +7,14 @@ use tokio::time::Instant;
 use super::metrics::Monitor;
 use super::session::Session;
 
-/// A long poll that has not failed after this time waits at the broker. It exceeds the time to connect.
+/// A long poll that has not failed after this time is taken to be waiting at the broker. The time is longer than connecting may take.
 const POLL_ACCEPTED_AFTER: Duration = Duration::from_secs(4);
 
 /// The answer to a readiness probe.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 #[non_exhaustive]
 pub struct WorkerHealth {
-    /// The worker runs, and the cluster serves every job type that is not paused.
+    /// The worker runs, and the cluster serves every job type that is neither paused nor held back by its circuit breaker.
     pub ready: bool,
     /// Why it is not ready.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -29,7 +29,7 @@ pub(super) const STAY_PARTS: u32 = 10;
 #[derive(Default)]
 pub(super) struct Seat {
     is_taken: bool,
-    /// True from the journal write that waits until the handler has a seat again.
+    /// True from the beginning of a stay until the handler has a seat again, or gives up waiting for one.
     is_staying: bool,
     has_lent_credit: bool,
     /// How long the handler has stayed since it has got the seat.
@@ -124,7 +124,8 @@ impl State {
 }
 
 impl Session {
-    /// Awaits the journal write that the broker holds during a stay, and lends seat and credit if that takes long.
+    /// Awaits the call with which a staying handler has recorded its wait. The broker delays its answer until the wait or the stay is over.
+    /// Lends the seat and the credit if that takes long, or if another job is in line.
     pub(super) async fn staying<Fut: Future>(self: &Arc<Self>, claim: &Claim, write: Fut) -> Fut::Output {
         let (mut write, began_at) = (pin!(write), Instant::now());
         let stayed = self.lock().claimed(claim).map(|held| held.seat.stayed).unwrap_or_default();

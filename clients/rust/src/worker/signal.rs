@@ -52,13 +52,13 @@ struct Shared {
     reason: OnceLock<StopReason>,
     /// Code of the user has read the reason.
     is_seen: AtomicBool,
-    /// The interceptors have the result of the attempt.
+    /// The attempt has ended: its result has gone to the interceptors, or its code was abandoned.
     is_over: AtomicBool,
     /// The deadline. Each read compares it with the clock, because no timer fires in a task that a handler blocks.
     times_out_at: Option<Instant>,
     /// In the signal of one attempt: the signal of the whole job, which stops all its attempts.
     parent: Option<Signal>,
-    /// The durable steps of an attempt, from the first one on.
+    /// The state of the attempt's durable steps. It is created at its first use.
     replay: OnceLock<Arc<Replay>>,
 }
 
@@ -99,7 +99,7 @@ impl Signal {
         self.0.parent.is_some()
     }
 
-    /// The same for all its clones.
+    /// A number that identifies the signal, and is the same for all its clones.
     pub(super) fn identity(&self) -> usize {
         Arc::as_ptr(&self.0).addr()
     }

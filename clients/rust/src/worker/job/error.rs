@@ -55,8 +55,7 @@ pub(super) enum Origin {
 }
 
 impl JobError {
-    /// An error event with this code in the diagram continues the process. This is a result, not a
-    /// failure.
+    /// A BPMN error: the process continues at the error event that catches this code. This is a result, not a failure.
     pub fn bpmn(code: impl Into<String>) -> Self {
         Self(Reason::Bpmn { code: code.into(), message: String::new(), variables: String::new() })
     }
@@ -143,7 +142,7 @@ impl JobError {
         if self.bpmn_code().is_some() { Self::permanent(self) } else { self }
     }
 
-    /// Whether it is an ordinary failure, which another attempt may not have.
+    /// Whether it is an ordinary failure, which may not recur in another attempt.
     pub(in crate::worker) fn may_pass(&self) -> bool {
         matches!(self.0, Reason::Failure { retries: None, origin: Origin::Type(_), .. })
     }
@@ -255,7 +254,7 @@ pub(super) fn backtrace() -> String {
     if trace.status() == BacktraceStatus::Captured { trace.to_string() } else { String::new() }
 }
 
-/// Longest error message that a broker keeps, in bytes.
+/// Longest error message that is sent, in bytes. A broker keeps as many characters.
 const MESSAGE_MAX: usize = 10_000;
 
 /// Cuts a message to what a broker keeps.
