@@ -10,7 +10,7 @@ export type CommandEnd = { readonly variables: object } | { readonly problem: st
 
 /** Longest output of a command that is kept, bytes. The limit is for standard output and standard error each. */
 const OUTPUT_BYTES_MAX = 4 * 1024 * 1024;
-/** Longest error message of a job, characters. The end of the output is kept. */
+/** Longest error message of a job, characters. It is the end of the collected standard error, which stops at about 4 MiB. */
 const MESSAGE_MAX = 1000;
 /** Characters of a wrong output that the error message shows. */
 const SHOWN_MAX = 100;

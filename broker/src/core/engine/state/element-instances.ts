@@ -49,9 +49,7 @@ export interface ElementInstanceRow {
   readonly jobKey: number;
   /** Listeners of the current phase (start or end) that are done. */
   readonly listenersDone: number;
-  /**
-   * The event sub-process or boundary event that interrupted this scope; empty: not interrupted.
-   */
+  /** The id of what has interrupted this scope: the start event of an event sub-process, or a terminate end event. Empty: nothing has. */
   readonly interruptedBy: string;
   /**
    * Inside a multi-instance body: 1 for the first; of the body: children made so far. 0 otherwise.

@@ -26,7 +26,7 @@ export type BatchOperationState = (typeof BATCH_OPERATION_STATES)[number];
  * so a larger operation reserves further keys.
  */
 export const BATCH_ITEMS_MAX = 100_000;
-/** The most items of one operation, with reserved keys. All must be added within the ten minutes that an operation has to begin. */
+/** The most items of one operation, with reserved keys. All must be added within ten minutes, or the broker cancels the operation. */
 export const LARGE_BATCH_ITEMS_MAX = 10_000_000;
 
 /** The keys that an operation with so many items needs behind its own. */

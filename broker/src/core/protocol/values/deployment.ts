@@ -159,7 +159,7 @@ export const resource = valueType({
   },
 });
 
-/** RESOURCE_DELETION: a process, decision requirements graph or form taken out of the cluster. */
+/** RESOURCE_DELETION: a process version, decision requirements graph, form or linked file taken out of the cluster. */
 export const resourceDeletion = valueType({
   number: 32,
   keyOwner: 'deployment',

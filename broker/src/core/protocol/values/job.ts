@@ -240,7 +240,7 @@ export const jobGiveBack = valueType({
     jobKey: key(),
     /** How often the job was given back since it has last used an attempt or was parked. */
     count: int(),
-    /** The job waits as if it had the key of this record, and so behind all that exist. */
+    /** The job goes to the end of its queue, which is ordered by key: it waits as if it had the new key of this record. */
     goesLast: flag(),
     processInstanceKey: key(),
     tenantId: text('<default>'),
@@ -266,8 +266,8 @@ export function leasedJob(
 }
 
 /**
- * The lease token of a job in a batch; empty if the batch has none. Fenced attempts share the token of their batch, so the log
- * has it once.
+ * The lease token of a job in a batch; empty if the batch has none. With `withLease`, each job has its own token. Otherwise the jobs share
+ * the token of their batch, so the log has it once.
  */
 export function leaseTokenOf(
   { withLease, leasePrefix }: { readonly withLease: boolean; readonly leasePrefix: string },

@@ -20,7 +20,7 @@ export const ENTRY_KINDS = ['STEP', 'SLEEP', 'WAIT', 'CALL'] as const;
  * - UNDO announces that UNDOABLE steps follow, which are compensated if the run fails or is canceled. UNDOING says that this has begun.
  * - RESTART (begin the run anew), UNDONE (all is compensated) and CUT_OFF (a step was interrupted) occur only in commands, and are never
  *   stored.
- * - The forms from MESSAGE on are stored like entries, but no handler replays them: unread messages, the INPUTS and each CHILD of a
+ * - The other forms from MESSAGE on are stored like entries, but no handler replays them: unread messages, the INPUTS and each CHILD of a
  *   fan-out, and the engine's own bookkeeping (`engine/journal/marks.ts`).
  */
 const ENTRY_FORMS = [

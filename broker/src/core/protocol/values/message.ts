@@ -19,7 +19,8 @@ export const EARLY_LEVEL = 6;
 export const EARLY_MS = 3_600_000;
 
 /**
- * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the intents from 100 on, and these fields:
+ * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the intents from 100 on, and the fields from
+ * `sourceKey` on:
  *
  * - `sourceKey`: the sender's key of a message that an element on another partition has thrown.
  * - `firstUnacknowledged`: that sender has an acknowledgement for all its messages and signals with lower keys.
@@ -60,12 +61,12 @@ export const message = valueType({
  */
 export const LEAVING = '<leaving>';
 
-/** MESSAGE_BATCH: many expired messages and reservations of ids removed in one step. */
+/** MESSAGE_BATCH: removes many expired messages with one command, and also expired reservations of the ids of enqueued jobs. */
 export const messageBatch = valueType({ number: 35, intents: { EXPIRE: 0 }, fields: { messageKeys: list(key()) } });
 
 /**
- * MESSAGE_CORRELATION: a message that must meet a subscription now, with an answer that names the
- * instance. `requestId` is ours: a correlation that carries one can be repeated safely.
+ * MESSAGE_CORRELATION: a message that must meet a subscription now, with an answer that names the instance. The fields from `requestId` on
+ * are ours. A correlation with a request id can be repeated safely.
  */
 export const messageCorrelation = valueType({
   number: 40,
@@ -94,7 +95,7 @@ const formerAddress = { formerKey: since(2, remoteKey()), formerElementKey: sinc
 /**
  * MESSAGE_SUBSCRIPTION: an element that waits for a message, seen from the message's partition. That partition *offers* a message to the
  * instance's partition, which accepts or rejects it. Instance keys are remote, because the instance may live on another partition. Ours are
- * RETRY, which repeats an unanswered offer, SHARE, and these fields:
+ * RETRY, which repeats an unanswered offer, SHARE, and the fields from `subscriptionKey` on:
  *
  * - `subscriptionKey`: the PROCESS_MESSAGE_SUBSCRIPTION that this one mirrors.
  * - `firstUnacknowledged`: the oldest subscription of the instance's partition that this partition has not acknowledged; all before it are
@@ -103,7 +104,7 @@ const formerAddress = { formerKey: since(2, remoteKey()), formerElementKey: sinc
  * - `askedPartitionId`: the partition that the element asked first, if the correlation key has since moved to another one.
  *   `firstUnacknowledged` then refers to that partition.
  * - `pairing`: the version of the fleet's list since which both clusters are members; 0 for an element of the same cluster.
- * - `isShared`: other jobs of the same type get the offered message, too. SHARE offers it to those from `elementInstanceKey` on.
+ * - `isShared`: other enqueued jobs of the same type get the offered message, too. SHARE offers it to those from `elementInstanceKey` on.
  */
 export const messageSubscription = valueType({
   number: 11,

@@ -1,6 +1,8 @@
 /**
  * Declares the records of process instances: their life, creation, result, migration and modification. They follow Zeebe's records; "ours"
- * marks what Millrace adds. A *run* is the instance of an enqueued job, and a *retry* is a new run that continues an ended one.
+ * marks what Millrace adds. A *run* is the instance of an enqueued job, and a *retry* is a new run that continues an ended one. A *loop* is
+ * a multi-instance activity: a *body* with one child for each item. `since` and `hintSince` give the feature level (the version of the
+ * cluster's formats) from which a field may be written.
  */
 
 import { definitionKey, documentText, enumValue, flag, hintSince, int, key, list, shape, since, text } from '../field.ts';
@@ -64,9 +66,13 @@ export type EventType = (typeof EVENT_TYPES)[number];
 
 /**
  * PROCESS_INSTANCE: the life of every element instance, the process itself included, and the sequence flows taken. Four members are ours:
- * `targetElementId`, where a taken flow leads; `loopSize`, the children an activated loop will have; `loopOutput`, what a completed child
- * of a wide loop adds to the collection, as JSON; and `callRootKey`, at the activation of a called process: the instance against whose size
- * limits it counts.
+ *
+ * - `targetElementId`: where a taken flow leads.
+ * - `loopSize`: when a loop's body is activated, the number of children that it will have. When a child fulfils the completion condition, a
+ *   lower number, so that no further children begin.
+ * - `loopOutput`: the output of a completed child, as JSON. Only a loop with many children uses it, to write its output collection once at
+ *   the end instead of after each child.
+ * - `callRootKey`: at the activation of a called process, the instance against whose size limits it counts.
  */
 export const processInstance = valueType({
   number: 5,
@@ -107,12 +113,22 @@ export const processInstance = valueType({
 });
 
 /**
- * PROCESS_INSTANCE_CREATION: the request for an instance and its fulfilment. Three members are ours: `requestId`, with which a create can
- * be repeated safely; `isCalled`, for a process that a call activity starts with a business id of its own; and `awaitedBy`, the number of
- * the request that awaits the result. A command with `awaitedBy` awaits that result again, and creates nothing. ENQUEUE starts a job with
- * the options in `enqueued`; its id is the business id. If a run has that id, the answer is JOINED, which is written only when it replaces
- * the input of that run. A JOINED with a `processInstanceKey` has another use: the reservation of an id may also be what remembers the
- * request id, so when the id is freed early, this event stores the request id separately.
+ * PROCESS_INSTANCE_CREATION: the request for an instance and its fulfilment. ENQUEUE, JOINED and the members from `requestId` on are ours.
+ *
+ * - `requestId`: an id from the client, with which the command can be repeated without creating a second instance.
+ * - `isCalled`: the event gives a called instance a business id or tags of its own. No client has asked for that instance.
+ * - `awaitedBy`: the gateway's number for the request that awaits the result. A gateway sends a command with it to a new leader, to await
+ *   that result again. Such a command creates nothing.
+ * - `claimFields`: what a proxy in front of several clusters allows this cluster to do, so that only one of them creates the instance.
+ *
+ * ENQUEUE starts a job with the options in `enqueued`; the job's id is the business id. If a run has that id already, the answer can be
+ * JOINED, which names that run in `enqueued.runKey`. As an event in the log, JOINED creates no instance. It makes the partition remember
+ * which run a request id belongs to, so that a repeated request finds the same run. It is written in three cases:
+ *
+ * 1. The ENQUEUE has replaced the input of the existing run.
+ * 2. The request id was stored only in the row that reserves the run's id, and that row is removed early. Only then is `processInstanceKey`
+ *    set.
+ * 3. The request is referred to another partition or cluster, which has the runs of the id. A `runKey` of -1 ends that referral.
  */
 export const processInstanceCreation = valueType({
   number: 19,
@@ -221,9 +237,9 @@ export const processInstanceMigration = valueType({
 });
 
 /**
- * PROCESS_INSTANCE_BATCH: a long piece of work on many children, done in bounded steps. `index` is
- * how far the piece has come; `keys` are ours: the children still to be handled when they are not
- * derivable.
+ * PROCESS_INSTANCE_BATCH: the next bounded portion of a long piece of work on the element instance `batchElementInstanceKey`. TERMINATE
+ * ends children of a scope. ACTIVATE creates children of a parallel loop, or continues the compensation of a throw event. `index` only
+ * records how many children the loop has so far. `keys` is ours: the children left to terminate; if it is empty, all are terminated.
  */
 export const processInstanceBatch = valueType({
   number: 34,

@@ -25,7 +25,7 @@ export function isStored(state: State, key: number): boolean {
   return storedDefinition(state, key) !== undefined;
 }
 
-/** Differs between clusters that have other definitions. */
+/** A hash of the keys of all definitions, by which two clusters can tell whether they have the same ones. */
 export function definitionsDigest(state: State): string {
   return digest(Uint8Array.from(definitionKeys(state).join(), (character) => character.charCodeAt(0)));
 }

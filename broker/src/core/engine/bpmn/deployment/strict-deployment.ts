@@ -1,4 +1,7 @@
-/** The check that Millrace's own clients ask for at a deployment, and Zeebe's do not. */
+/**
+ * The check of a strict deployment, which refuses models that are valid but evidently wrong. Millrace's own clients ask for it, and Zeebe's
+ * do not.
+ */
 
 import { tableWarnings } from '../../../dmn/table-warnings.ts';
 import { problemText } from '../../../model/problem.ts';

@@ -15,9 +15,9 @@ export type Progress = 'wait' | 'complete';
  * - Only `mappings`, `subscribes` and `activated` are required.
  * - A hook that returns a {@link Failure} stops the element with an incident. After the incident
  *   the phase runs again, so a hook may run twice and must allow that.
- * - {@link prepare} evaluates everything that can fail. Later hooks get its result as `plan` and
+ * - {@link prepare} evaluates everything that can fail in the activation. {@link enter} and {@link activated} get its result as `plan`, and
  *   only write.
- * - A plan lives for one step. If the element waits, {@link leave} gets no plan.
+ * - A plan is not stored, so {@link leave} gets it only with {@link completesAtOnce}.
  * - A behaviour has no state of its own: everything it needs later is written by events.
  */
 export interface ElementBehavior<Plan = unknown> {
@@ -37,7 +37,7 @@ export interface ElementBehavior<Plan = unknown> {
    * the plan. Other elements complete in a queued command.
    */
   readonly completesAtOnce?: boolean;
-  /** For the body of a loop: the number of its children. */
+  /** For the body of a loop (a multi-instance activity): the number of its children. */
   loopSize?(plan: Plan): number;
   /** Runs after ELEMENT_ACTIVATED. */
   activated(context: ElementContext, plan: Plan): Progress;
@@ -63,14 +63,11 @@ export interface ElementBehavior<Plan = unknown> {
    * if the activation of the child is repeated.
    */
   childEntering?(context: ElementContext, child: ElementContext): Failure | undefined;
-  /** For the body of a loop: collects the output of a child after its mappings and listeners. */
+  /** For the body of a loop, or an ad-hoc sub-process: collects the output of a child after its mappings and listeners. */
   childMapped?(context: ElementContext, child: ElementContext): Failure | undefined;
   /** For the body of a loop: runs right before ELEMENT_COMPLETED of a child. */
   childFinishing?(context: ElementContext, child: ElementContext): Failure | undefined;
-  /**
-   * For an element with children: whether it may complete now. The lifecycle asks whenever a child
-   * ends.
-   */
+  /** For an element with children, or a call activity: whether it may complete now. The lifecycle asks whenever a child ends. */
   isDone?(context: ElementContext): boolean;
   /**
    * For an element with children: a child has completed or was terminated. Runs before {@link isDone}.

@@ -26,7 +26,7 @@ export const callActivity: ElementBehavior<CallPlan> = {
     callProcess(context, plan.called, plan.businessId);
     return 'wait';
   },
-  // The called process has completed when its variables are stored as the trigger of this element.
+  // When the called process completes, its variables are stored at this element as a "trigger": a result that waits to be passed on.
   isDone: (context) => context.p.state.triggers.isDecided(context.key),
   takesTrigger: (context) => calledElementOf(context).propagateAllChildVariables || context.element.outputs.length > 0,
 };

@@ -1,6 +1,6 @@
 /**
- * The exclusive gateway. It takes the first flow whose condition is true, in the order of the file,
- * or the default flow. BPMN 2.0.2 section 13.4.3.
+ * The exclusive gateway. It takes the first flow whose condition is true, in the order of the file, or the default flow. BPMN 2.0.2 section
+ * 13.4.2.
  */
 import type { SequenceFlow } from '../../../model/executable.ts';
 import { isProblem } from '../../../protocol/problem.ts';

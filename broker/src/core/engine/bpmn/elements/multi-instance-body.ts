@@ -24,8 +24,8 @@ import type { ElementBehavior } from './behavior.ts';
 const CHILDREN_BATCH_MAX = 50;
 
 /**
- * Size up to which each child writes the output collection when it completes, as in Zeebe 8.6. A
- * larger loop writes it at the end.
+ * The number of children up to which each child writes the output collection when it completes, as in Zeebe 8.6. A larger loop writes it at
+ * the end.
  */
 const SMALL_LOOP_MAX = 100;
 
@@ -47,7 +47,8 @@ export const multiInstanceBody: ElementBehavior<LoopPlan> = {
     const empty = `[${items.map(() => 'null').join(',')}]`;
     if (outputCollection !== '') setVariable(context.p, context.instance, context.key, outputCollection, empty);
     if (items.length === 0) return 'complete';
-    // An isolated loop keeps a copy of its list. If that is too long for a variable, the list is computed again for each child.
+    // With `millrace:isolatePasses` (then `shared` is set), the loop keeps a copy of its list. If that is too long for a variable, the list
+    // is computed again for each child.
     if (shared !== undefined) setCollection(context.p, context.instance, context.key, itemsNameOf(loopOf(context)), items);
     if (loopOf(context).sequential) queueActivation(context.p, context.instance, context.element);
     else queueNextBatch(context);

@@ -16,7 +16,7 @@ import { activateStartEvent } from '../lifecycle/start.ts';
 import { releaseLock } from '../messages/messages.ts';
 import type { ElementBehavior } from './behavior.ts';
 
-/** Larger results are not remembered. Length of the variables as JSON. */
+/** The longest result that is stored for a caller that may ask again, in characters of the variables as JSON. */
 const KEPT_RESULT_LENGTH_MAX = 1024 * 1024;
 
 export const process: ElementBehavior = {

@@ -1,6 +1,6 @@
 /**
- * The start event. In a process or sub-process it opens the subscriptions of the scope. In an event
- * sub-process it takes the trigger. BPMN 2.0.2 section 10.5.2.
+ * The start event. When it completes, it passes on the variables of the event that has triggered it, and opens the subscriptions of its
+ * scope: those of event sub-processes and boundary events. BPMN 2.0.2 section 10.5.2.
  */
 import { contextOf } from '../../processing/element-context.ts';
 import { mergeLocalVariables } from '../../processing/variables.ts';

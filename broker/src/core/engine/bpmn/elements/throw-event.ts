@@ -1,7 +1,7 @@
 /**
- * What intermediate throw events and end events have in common: the trigger decides what is thrown.
- * Each kind of trigger has one part here. The two elements differ only in how they are left.
- * BPMN 2.0.2 sections 10.5.5, 10.5.7, 13.5.5 and 13.5.6.
+ * What intermediate throw events and end events have in common: the trigger (the event definition, such as a message or an error) decides
+ * what is thrown. Each kind of trigger has one part here. The two elements differ only in how they are left. BPMN 2.0.2 sections 10.5.5,
+ * 10.5.7, 13.5.5 and 13.5.6.
  */
 import type { ModelText, PublishMessage, Trigger } from '../../../model/executable.ts';
 import { addPeriod, parsePeriod } from '../../../model/time/period.ts';
@@ -128,8 +128,8 @@ export const signalThrow: ThrowPart<SignalPlan> = {
 };
 
 /**
- * Throws an error. The event never completes, because the catch interrupts its scope. An error that
- * nothing catches goes to the job that has called the instance, or is an incident.
+ * Throws an error. The event never completes, because the catch interrupts its scope. An error that nothing catches goes to the job whose
+ * handler has started and awaits the instance, if there is one. Otherwise it is an incident.
  */
 export const errorThrow: ThrowPart<Catch | { readonly called: ElementInstanceRow; readonly code: string }> = {
   prepare(context) {

@@ -60,7 +60,7 @@ export function isOpenFor(scope: ElementInstanceRow, element: ExecutableElement)
   );
 }
 
-/** Starts a called process that was given no variables. Its key is created with its first event. */
+/** Starts a called process that has no key yet, because no variables or business id had to be written for it beforehand. */
 function activateCalled(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): Rejection | undefined {
   if (isCallerGone(p, command)) return notActive(command.value.elementId);
   const key = p.nextKey();
@@ -97,7 +97,7 @@ function activateHandler(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): 
   return undefined;
 }
 
-/** Whether the call activity or the job has ended before the process that it called began. */
+/** Whether the caller of a process, a call activity or a job's handler, has stopped waiting for it before it began. */
 function isCallerGone(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): boolean {
   const { parentElementInstanceKey } = command.value;
   if (p.state.journals.isCalled(command.key)) return awaitingEntry(p, command.key, parentElementInstanceKey) === undefined;
@@ -111,11 +111,11 @@ function notActive(elementId: string): Rejection {
 /** Optional properties of an element instance that is about to be activated. */
 export interface Entry {
   /**
-   * Variables of the trigger of a boundary event, as a JSON object. They become local variables of
-   * the event.
+   * For a catch event that has occurred already, such as a boundary event: the variables that came with it, as a JSON object. They become
+   * local variables of the event.
    */
   readonly variables?: string;
-  /** The key, where another record had to contain it before. */
+  /** The key of the element instance, if an earlier record has had to name it already. Default: a new key. */
   readonly key?: number;
   /** Replaces the event type of the element. */
   readonly eventType?: EventType;

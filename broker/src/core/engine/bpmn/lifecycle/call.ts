@@ -18,7 +18,8 @@ export function callProcess(context: ElementContext, called: ProcessRow, busines
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = called.value;
   const passes = element.calledElement?.propagateAllParentVariables === true;
   const variables = passes ? visibleVariables(p, context.key) : [...p.state.variables.of(context.key).values()];
-  // Only an event can use up a key. Without variables or a business id, the first event is the activation, which then creates the key.
+  // A new key must appear in an event, or a replay of the log would not know that it is used. Without variables or a business id, no event
+  // is written here, so the key is left to the activation.
   const key = variables.length === 0 && businessId === undefined ? -1 : p.nextKey();
   const child = {
     processInstanceKey: key,
@@ -39,8 +40,8 @@ export function callProcess(context: ElementContext, called: ProcessRow, busines
 }
 
 /**
- * Completes the call activity of a process that has completed. The variables of the process are
- * already stored there as a trigger.
+ * Completes the call activity of a process that has completed. The variables of the process are already stored at the call activity, as the
+ * result ("trigger") that it passes on when it completes.
  */
 export function returnToCaller(context: ElementContext): void {
   const caller = contextOf(context.p, context.instance.parentElementInstanceKey);

@@ -45,7 +45,8 @@ export function keepCompensation(context: ElementContext): void {
 }
 
 function subscribe({ p, element, instance, key }: ElementContext, handler: ExecutableElement | undefined): void {
-  // The subscription of a handler that was interrupted stays, but nothing starts it again or waits for it.
+  // Without a handler, the subscription only leads to the activities inside, so it needs one that is still to be compensated. An activity
+  // whose compensation has begun does not count, even if its handler was interrupted.
   if (handler === undefined && !p.state.compensations.hasOpenIn(key)) return;
   p.emit('COMPENSATION_SUBSCRIPTION', 'CREATED', p.nextKey(), {
     tenantId: instance.tenantId,

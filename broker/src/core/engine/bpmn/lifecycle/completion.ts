@@ -21,8 +21,8 @@ import { endInstance, endsInstance } from './termination.ts';
 import { pendingBoundary } from './trigger.ts';
 
 /**
- * Processes COMPLETE_ELEMENT: a trigger has arrived, the scope is empty, or a completion continues
- * after an incident.
+ * Processes COMPLETE_ELEMENT: the event or result that the element waits for (its "trigger") has arrived, the scope is empty, or a
+ * completion continues after an incident.
  */
 export function completeElementCommand(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): Rejection | undefined {
   const context = contextOf(p, command.key);
@@ -35,7 +35,7 @@ export function completeElementCommand(p: Processing, command: RecordOf<'PROCESS
   return undefined;
 }
 
-/** Whether a completion waits for the job of a listener or for its incident. Then the command has come twice. */
+/** Whether a completion waits for the job of a listener or for an incident. A COMPLETE_ELEMENT that arrives then is a duplicate. */
 function isHeld({ p, key, instance }: ElementContext): boolean {
   return instance.jobKey >= 0 || p.state.incidents.ofElement(key).length > 0;
 }
@@ -95,9 +95,9 @@ function finishCompletion(context: ElementContext, behavior: ElementBehavior, pl
 }
 
 /**
- * The value of ELEMENT_COMPLETED. A child that ends its loop sets the size of the loop, so that no
- * further children begin: to the number of children there are, or to 0 in a sequential loop. A
- * child of a large loop carries its output.
+ * The value of ELEMENT_COMPLETED. A child of a multi-instance loop that fulfils the completion condition (`endsLoop`) lowers the size of
+ * the loop, so that no further children begin: to the number of children so far, or to 0 in a sequential loop. A child of a large loop
+ * carries its output, because such a loop writes its output collection only at the end.
  */
 function completedValue(context: ElementContext, scope: ElementContext | undefined): Value<'PROCESS_INSTANCE'> {
   const value = context.value;

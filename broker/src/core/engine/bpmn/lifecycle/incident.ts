@@ -8,8 +8,8 @@ import type { Processing } from '../../processing/processing.ts';
 import { callPathOf } from './call.ts';
 
 /**
- * Creates an incident of an element instance. `elementId` replaces the id of the element where
- * Zeebe 8.6 shows another text.
+ * Creates an incident of an element instance. `elementId` is given for a job's uncaught BPMN error, for which Zeebe 8.6 shows a fixed text
+ * in place of the element's id.
  */
 export function raiseIncident(context: ElementContext, refused: Failure, jobKey = -1, elementId = context.element.id): void {
   const { p, instance } = context;

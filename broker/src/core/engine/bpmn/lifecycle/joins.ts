@@ -1,4 +1,4 @@
-/** Joins: when a gateway that waits for several flows may be activated. BPMN 2.0.2 sections 13.4.2 and 13.4.3. */
+/** Joins: when a gateway that waits for several flows may be activated. BPMN 2.0.2 sections 13.4.1 and 13.4.3. */
 import type { ExecutableElement, ExecutableProcess } from '../../../model/executable.ts';
 import { reachableElements } from '../../../model/reachability.ts';
 import { valueInScope } from '../../processing/element-context.ts';
@@ -56,7 +56,7 @@ function haveAllArrived(join: ExecutableElement, arrived: ReadonlySet<string>): 
   return arrived.size >= join.incoming.length && join.incoming.every((flow) => arrived.has(flow.id));
 }
 
-/** With more children, an inclusive join remembers the one that it waits for. */
+/** In a scope with more children than this, an inclusive join remembers which child it waits for, to avoid searching them all again. */
 const SEARCHED_CHILDREN_MAX = 16;
 
 /** By scope and join: the child that blocked the join last time. It is checked first, which saves time and changes no result. */

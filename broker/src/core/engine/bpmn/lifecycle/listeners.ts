@@ -1,6 +1,6 @@
 /**
- * Execution listeners: jobs that run one after another, before the work of an element or before it
- * has completed.
+ * Execution listeners: jobs that run one after another before the work of an element, before it has completed, or before a canceled process
+ * has ended.
  */
 import type { ExecutionListener } from '../../../model/executable.ts';
 import { isProblem } from '../../../protocol/problem.ts';

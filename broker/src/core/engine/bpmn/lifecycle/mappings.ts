@@ -37,7 +37,7 @@ export function applyInputs(context: ElementContext): Failure | undefined {
 export function applyOutputs(context: ElementContext, mapped: boolean, takesTrigger = true): Failure | undefined {
   const { p, element, instance } = context;
   const hasOutputs = mapped && element.outputs.length > 0 && instance.elementType !== 'MULTI_INSTANCE_BODY';
-  // The element's own variables are about to go, so its end may be what brings the instance below the limit.
+  // A process instance has a limit on the size of its variables. This element's own do not count, because they are about to be removed.
   const tooLarge = bytesProblem(p, instance.processInstanceKey, -p.state.variables.bytesOf(context.key));
   if (tooLarge !== undefined && (hasOutputs || (takesTrigger && hasTriggerVariables(context)))) return tooLarge;
   const trigger = takesTrigger ? takeTrigger(context) : undefined;

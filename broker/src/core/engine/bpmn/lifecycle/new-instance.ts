@@ -49,9 +49,8 @@ export function noneStartOf(model: ExecutableProcess): ExecutableElement | undef
 }
 
 /**
- * Starts an instance at a start event with the variables of the trigger (a JSON object). Returns
- * the key of the instance. In the record the trigger belongs to the definition, in the state to the
- * new instance.
+ * Starts an instance at a start event with the variables of the trigger (a JSON object). Returns the key of the instance. The record names
+ * the definition as the trigger's scope, but the state stores the trigger at the new instance, whose start event takes it.
  */
 export function startByEvent(p: Processing, definition: ProcessRow, startEventId: string, variables: string, key = p.nextKey()): number {
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = definition.value;

@@ -51,7 +51,8 @@ export function openStartSubscriptions(p: Processing, processDefinitionKey: numb
 }
 
 /**
- * Closes the start events of a definition. Returns its timers if they run here: on partition 1 and, in a fleet, only in the home cluster.
+ * Closes the start events of a definition. Returns its timers if they run here: on partition 1 and, in a fleet, only in the one cluster
+ * that fires them (the "home").
  */
 export function closeStartSubscriptions(p: Processing, processDefinitionKey: number): readonly StartTimer[] {
   const timers = startsOnce(p) && isHome(p) ? startTimersOf(p, processDefinitionKey) : [];

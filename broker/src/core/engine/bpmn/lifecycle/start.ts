@@ -65,7 +65,7 @@ function activateScope(p: Processing, value: Partial<Value<'PROCESS_INSTANCE'>>,
   return context;
 }
 
-/** Queues the activation of an element in an active scope. Flows and joins are not checked. */
+/** Queues the activation of an element in an active scope, without taking a sequence flow. A joining gateway still waits for its flows. */
 export function queueActivation(p: Processing, scope: ElementInstanceRow, element: ExecutableElement): void {
   p.followWhole('PROCESS_INSTANCE', 'ACTIVATE_ELEMENT', -1, valueInScope(scope, element));
 }

@@ -51,8 +51,8 @@ function mayWait({ boundaryEvents, trigger, type }: ExecutableElement): boolean 
 }
 
 /**
- * Opens the subscriptions of a scope after its none start event has completed: event sub-processes,
- * and the boundary events of a sub-process.
+ * Opens the subscriptions of a scope when its start event completes, or when it begins without one: those of its event sub-processes, and
+ * the boundary events of a sub-process.
  */
 export function openScopeSubscriptions(scope: ElementContext): Failure | undefined {
   if (scope.element.eventSubProcesses.length === 0 && scope.element.boundaryEvents.length === 0) return undefined;

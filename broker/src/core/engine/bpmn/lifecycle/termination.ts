@@ -1,6 +1,9 @@
 /**
  * Terminates elements: everything between ELEMENT_TERMINATING and ELEMENT_TERMINATED.
  * Subscriptions, jobs, children and incidents end with the element.
+ *
+ * A "step" is one command with the follow-up commands that the engine queues and processes together with it. A "trigger" is an event that
+ * has occurred, and is stored until the BPMN event that it is for takes it.
  */
 
 import { type RecordOf, type Rejection, rejection } from '../../../protocol/record.ts';
@@ -31,10 +34,7 @@ export const TERMINATE_BATCH_MAX = 100;
 /** Callers in a chain of calls that end in one step. The rest follows in further commands. */
 const CALLERS_AT_ONCE_MAX = 10;
 
-/**
- * Processes TERMINATE_ELEMENT. It comes again for an element that waits until its children have
- * ended.
- */
+/** Processes TERMINATE_ELEMENT. For an element that is terminating already, it finishes the termination if nothing is left to wait for. */
 export function terminateElementCommand(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): Rejection | undefined {
   if (terminateByKey(p, command.key)) return undefined;
   return rejection('NOT_FOUND', `Expected to terminate element instance ${command.key}, but it is not active`);
@@ -43,7 +43,8 @@ export function terminateElementCommand(p: Processing, command: RecordOf<'PROCES
 function terminateByKey(p: Processing, key: number): boolean {
   const context = contextOf(p, key);
   if (context === undefined) return false;
-  // For a process whose caller has ended or whose schedule replaces it: an enqueued job may first have to undo its durable steps.
+  // A process instance gets here when its caller ends, or when its schedule replaces it. If it is an enqueued job whose handler must first
+  // undo (compensate) its finished work, it goes on for now, and is terminated after that.
   if (context.instance.flowScopeKey < 0 && p.instanceEnd.defersTermination(p, key)) return true;
   if (context.instance.state !== 'TERMINATING') terminateElement(context);
   else if (p.state.elements.childCount(context.key) === 0 && context.instance.calledInstanceKey < 0 && context.instance.userTaskKey < 0)
@@ -130,8 +131,8 @@ export function terminateChildren(p: Processing, scopeKey: number, only?: readon
 function isInterruptingHandler(p: Processing, scopeKey: number, child: ElementInstanceRow): boolean {
   const scope = p.state.elements.get(scopeKey);
   if (scope === undefined || scope.state === 'TERMINATING' || child.elementType !== 'EVENT_SUB_PROCESS') return false;
-  // While the trigger waits, no event sub-process has taken it. One that a modification started
-  // before is terminated like everything else.
+  // The interrupting event sub-process takes the trigger when it begins. If the scope still has the trigger, it has not begun, so this
+  // child is an older instance of it, which an operator's modification has started. That one is terminated like everything else.
   if (p.state.triggers.firstFor(scopeKey, scope.interruptedBy) !== undefined) return false;
   const { startEvents } = p.models.element(child.processDefinitionKey, child.elementId);
   return startEvents.some((event) => event.id === scope.interruptedBy);
@@ -157,8 +158,8 @@ export function finishTermination(context: ElementContext): void {
     releaseLock(context);
     return terminateCaller(context);
   }
-  // A handler that an event of its own scope interrupted does not finish its compensation. Nothing
-  // waits for it.
+  // A compensation handler that is terminated while its scope goes on will never complete. Its compensation is marked as handled all the
+  // same, so that the throw event does not wait for it for ever.
   if (context.element.forCompensation && isScopeOpen(context)) compensationHandled(context);
   if (endsInstance(context)) endInstance(context);
   if (pending !== undefined && startPendingBoundary(context, pending)) return;
@@ -190,8 +191,8 @@ function terminateCaller(context: ElementContext): void {
 }
 
 /**
- * Whether a runtime instruction of the creation ends the instance after this element. A loop counts
- * as a whole.
+ * Whether the instance was created with a runtime instruction to terminate it after this element. For a multi-instance element, that means
+ * after all its iterations.
  */
 export function endsInstance({ p, instance, element }: ElementContext): boolean {
   const instructions = p.state.creations.get(instance.processInstanceKey)?.value.runtimeInstructions;

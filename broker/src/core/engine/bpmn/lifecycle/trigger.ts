@@ -1,6 +1,6 @@
 /**
- * Triggers: an event has occurred for an element instance. A boundary event, an event sub-process
- * or the element itself takes it.
+ * Handles triggers. A trigger records that an event, such as a message or a timer, has occurred for an element instance. It is stored with
+ * its variables until a boundary event, an event sub-process or the element itself takes it.
  */
 import type { ExecutableElement } from '../../../model/executable.ts';
 import { type ElementContext, valueInScope } from '../../processing/element-context.ts';
@@ -22,8 +22,8 @@ export function canTrigger(context: ElementContext, event?: ExecutableElement): 
 }
 
 /**
- * Whether an earlier trigger prevents this one. A non-interrupting boundary event can still be
- * triggered while its activity only has to complete.
+ * Whether an earlier trigger, which will complete or interrupt the element, prevents this one. A non-interrupting boundary event can still
+ * be triggered if the earlier trigger completes its activity.
  */
 function isDecidedAgainst(context: ElementContext, event: ExecutableElement | undefined): boolean {
   if (!context.p.state.triggers.isDecided(context.key)) return false;
@@ -83,7 +83,7 @@ export function removeTrigger(row: EventTriggerRow, context: ElementContext, sco
 }
 
 function triggerBoundary(context: ElementContext, boundary: ExecutableElement, variables: string, announce: () => void): void {
-  // Only one of two errors can end the activity.
+  // An earlier boundary event is already interrupting the activity, and only one can, as when two errors are thrown inside it.
   if (pendingBoundary(context) !== undefined) return announce();
   const key = storeTrigger(context, boundary, variables);
   if (boundary.interrupting) {

@@ -20,7 +20,7 @@ export const PRIORITY_DEFAULT = 50;
 /** Highest priority of a user task; the lowest is 0. */
 export const PRIORITY_MAX = 100;
 
-/** The evaluated properties. Absent texts and lists are empty. */
+/** The evaluated properties. Absent texts are empty, and absent lists are undefined. */
 export interface UserTaskPlan {
   readonly assignee: string;
   readonly candidateGroups: readonly string[] | undefined;

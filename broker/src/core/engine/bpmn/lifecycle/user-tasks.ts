@@ -1,6 +1,6 @@
 /**
- * Native user tasks. Each transition (for example ASSIGNING to ASSIGNED) runs its task listeners
- * one after another. A listener is a job that can correct the change or deny it.
+ * Native user tasks. Each transition (for example ASSIGNING to ASSIGNED) runs its task listeners one after another. A listener is a job
+ * that can correct the change or deny it. The `draft` is the task as it will be after the transition.
  */
 import type { TaskListener, UserTask } from '../../../model/executable.ts';
 import type { EventIntent } from '../../../protocol/command-intents.ts';
@@ -22,10 +22,7 @@ type TaskValue = Value<'USER_TASK'>;
 /** Transitions that clients ask for. */
 type Transition = 'ASSIGNING' | 'UPDATING' | 'COMPLETING';
 
-/**
- * Creates a user task. If a listener waits for assignments, the assignee of the model is assigned
- * in a transition of its own.
- */
+/** Creates a user task. If it has `assigning` listeners, the assignee of the model is assigned in a transition of its own. */
 export function createUserTask(context: ElementContext, task: UserTask, plan: UserTaskPlan): void {
   const { p, instance, key } = context;
   const userTaskKey = p.nextKey();

@@ -1,6 +1,7 @@
 /**
- * Spreads the instances that timer and signal start events begin over partitions and clusters. Those events fire on partition 1. In a
- * fleet, that picks a cluster at random by weight, and partition 1 of that cluster picks a partition.
+ * Spreads the instances that timer and signal start events begin over partitions and clusters. Those events fire on partition 1. In a fleet
+ * (several clusters with the same deployments), that partition picks a cluster at random by weight, and partition 1 of that cluster picks a
+ * partition.
  *
  * Each hop is a FLEET_DELIVERY that first asks whether the receiver takes the start. So a start is redirected only while its receiver
  * certainly does not have it, and no instance starts twice.

@@ -33,8 +33,8 @@ import { startByMessage } from '../lifecycle/new-instance.ts';
 import { isShared, shareMessage } from './shared-messages.ts';
 
 /**
- * Offers a message to one waiting element of each process, the oldest element first, and to all enqueued jobs. Processes that
- * have had the message are left out. Returns the keys of the subscriptions. `isLate`: it has waited in another cluster.
+ * Offers a message to one waiting element of each process, the oldest element first, and to all enqueued jobs that wait for it. Processes
+ * that have had the message are left out. Returns the keys of the subscriptions. `isLate`: it has waited in another cluster.
  */
 export function offerToSubscriptions(p: Processing, messageKey: number, isLate = false): readonly number[] {
   const message = p.state.messages.get(messageKey);
@@ -109,8 +109,8 @@ export function handOverNext(p: Processing, taker: MessageReceiver): void {
 }
 
 /**
- * Offers the oldest buffered message to a subscription. Returns false if there is no message that
- * its process has not had, or if both move to another partition.
+ * Offers the oldest buffered message to a subscription. Returns false if there is no message that its process has not had, or if the
+ * correlation key now belongs to another partition, to which message and subscription will move.
  */
 export function offerBuffered(p: Processing, subscriptionKey: number): boolean {
   const row = p.state.messageSubscriptions.get(subscriptionKey);
@@ -262,7 +262,7 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
 /**
  * Publishes a message of an element on the partition of its correlation key. `key`: that of the element instance. In a fleet, a message
  * goes to the cluster that owns its key, which keeps the order. One without a message id stays in this cluster if it has no correlation
- * key, or if elements subscribe in all clusters (the fleet has no `places`).
+ * key, or if elements subscribe in all clusters (`hasPlaces` is false).
  */
 export function publishFromElement(p: Processing, key: number, thrown: ThrownMessage): void {
   const isShared = sharedList(p) !== undefined;

@@ -20,7 +20,7 @@ interface OpenCatch {
   readonly eventId: string;
   /** The name of the message; empty for other kinds. */
   readonly messageName: string;
-  /** The event that continues the subscription; undefined if it must be closed and opened again. */
+  /** Continues the subscription for an event of the target definition; undefined if it must be closed and opened again. */
   readonly goOn: ((event: ExecutableElement) => void) | undefined;
   readonly close: () => void;
 }

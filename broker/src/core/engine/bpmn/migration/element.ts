@@ -12,7 +12,7 @@ import { migrateCatches } from './catches.ts';
 import { deleteWaitingFlows, planWaitingFlows, takeWaitingFlows } from './joins.ts';
 import { type MigrationPlan, refuseMigration, targetOf } from './plan.ts';
 
-/** Migrates one element instance. If one of them is rejected, the whole migration is undone. */
+/** Migrates one element instance. If any element instance is rejected, the whole migration is undone. */
 export function migrateElement(plan: MigrationPlan, context: ElementContext): Rejection | undefined {
   const target = targetOf(plan, context);
   if (isProblem(target)) return target;

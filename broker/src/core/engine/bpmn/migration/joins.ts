@@ -65,7 +65,7 @@ export function refuseEndlessJoin({ root, target }: MigrationPlan, elementKeys: 
     if (own.length === 0) continue;
     const active = [...p.state.elements.children(key)].map((child) => contextOf(p, child)?.element);
     const awaited = [...p.state.elements.flowTargets(key).keys()].map((id) => target.elements.get(id));
-    // The children of a multi-instance body have its element, and are no positions inside of that.
+    // Where the tokens of this scope are. The children of a multi-instance body are left out: they are the same element as the body.
     const positions = [...active, ...awaited].flatMap((element) => (element !== undefined && element.scope === scope ? element : []));
     for (const join of own) {
       const served = new Set([...p.state.elements.arrivedFlows(key, join.id), ...comingFlows(join, positions).map(({ id }) => id)]);

@@ -1,6 +1,7 @@
 /**
- * Reads the instructions of a modification and checks them against the model and the running
- * instance. Nothing is changed here.
+ * Reads the instructions of a modification, by which an operator activates, terminates or moves elements of a running process instance, and
+ * checks them against the model and that instance. Nothing is changed here. `root` is the process instance, and `root.p` gives access to
+ * the engine's state and models.
  */
 import type { ExecutableElement, ExecutableProcess } from '../../../model/executable.ts';
 import { wireKey } from '../../../protocol/key.ts';
@@ -148,8 +149,8 @@ function readTerminations(root: ElementContext, value: Modification, termination
 }
 
 /**
- * The instance with this key, or all instances of this element, within the process instance. For a
- * loop these are its children.
+ * The element instance with this key or, without a key, all instances of this element within the process instance. For a multi-instance
+ * element, the id finds its body, and not the children in that body.
  */
 function sourcesOf(root: ElementContext, key: number, elementId: string): ElementInstanceRow[] {
   const { elements } = root.p.state;
@@ -169,10 +170,7 @@ function sourcesOf(root: ElementContext, key: number, elementId: string): Elemen
   return found;
 }
 
-/**
- * Finds an activation inside an element that the same command terminates. It would leave a scope
- * that is empty.
- */
+/** Rejects an activation whose given ancestor scope is terminated by the same command, or lies in a scope that is. */
 function foundUnderTerminated(
   root: ElementContext,
   activations: readonly Activation[],

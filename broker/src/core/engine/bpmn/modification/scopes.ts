@@ -75,8 +75,8 @@ function existing(
 }
 
 /**
- * The active instances of a scope directly inside another one. For a loop these are its children, and for an ad-hoc
- * sub-process those in its inner instances.
+ * The active instances of `scope` directly inside `current`. The search looks through two wrappers: the body of a multi-instance element,
+ * which holds its iterations, and the inner instances in which an ad-hoc sub-process runs its activities.
  */
 function instancesIn(
   root: ElementContext,

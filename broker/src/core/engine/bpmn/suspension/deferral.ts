@@ -1,6 +1,7 @@
 /**
- * Defers what reaches a suspended instance. A suspension itself is one row, whatever it covers: jobs, timers and events
- * are set aside only when they would move the instance. `commands/deferred-command.ts` releases them in the same order.
+ * Defers what reaches a suspended instance. A suspension itself is one row, whatever it covers: jobs, timers and events are set aside only
+ * when they would move the instance. `commands/deferred-command.ts` releases them in the same order. Until then they wait in a queue of
+ * their instance.
  */
 import type { ExecutableElement } from '../../../model/executable.ts';
 import type { AnyRecord, RecordOf } from '../../../protocol/record.ts';
@@ -17,7 +18,7 @@ import { triggerEvent } from '../lifecycle/trigger.ts';
 /** With so many deferred messages, signals and tests of conditions, clients cannot add further ones to an instance. */
 export const DEFERRED_EVENTS_MAX = 1_000;
 
-/** An activation that has found no job to give out stops after deferring so many. The next activation goes on. */
+/** A worker's request for jobs that has found none to give out stops after deferring so many. The next request goes on. */
 const JOBS_DEFERRED_AT_ONCE_MAX = 1_000;
 
 type Deferred = Partial<Value<'HELD_COMMAND'>>;
@@ -51,7 +52,7 @@ export function defer(p: Processing, { processInstanceKey, tenantId }: ElementIn
   p.emit('HELD_COMMAND', 'HELD', p.nextKey(), { ...deferred, processInstanceKey, tenantId, heldBy, sourcePosition: p.command.position });
 }
 
-/** The members of an entry that keep a command. */
+/** The fields in which an entry of the queue stores a command. */
 export function commandOf({ valueType, intent, key, value }: AnyRecord): Deferred {
   return { valueType, intent, targetKey: key, commandValue: encode(valueType, value) };
 }
@@ -71,7 +72,7 @@ export function deferJob(p: Processing, key: number, job: Value<'JOB'>): boolean
   return true;
 }
 
-/** Collects the jobs of an activation again while all that it finds are set aside. */
+/** Collects jobs for a worker, and repeats that for as long as all jobs that it finds are suspended, and so set aside. */
 export function collectPastSuspended<C extends { readonly jobKeys: readonly number[] }>(p: Processing, collect: () => C): C {
   const { deferred } = p.state.suspensions;
   const first = deferred.size;

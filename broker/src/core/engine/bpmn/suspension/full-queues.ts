@@ -1,7 +1,8 @@
 /**
- * Bounds the queue of a suspended instance without losing anything. A message or signal that was accepted is always deferred.
- * When that fills the queue, the partitions that accept such events refuse further ones, and ask until there is room.
- * Each of these commands may be lost: the next event reports again, and the next check asks again.
+ * Bounds the queue in which messages and signals wait for a suspended instance, without losing any. One that was accepted is always queued.
+ * When that fills the queue, the instance's partition tells the partitions that accept such events to refuse further ones (NOTE). They ask
+ * from time to time (CHECK, ASK) until there is room (CLEAR). Each of these commands may be lost: the next event reports again, and the
+ * next check asks again.
  */
 import { counterOfKey, wireKey } from '../../../protocol/key.ts';
 import { type Rejection, rejection } from '../../../protocol/record.ts';

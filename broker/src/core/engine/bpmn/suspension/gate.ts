@@ -1,4 +1,7 @@
-/** Decides before each command whether a suspension lets it pass, defers it, or refuses it. */
+/**
+ * Decides before each command whether the suspension (pause) of a process instance lets it pass, refuses it, or defers it: stores it in a
+ * queue of the instance until that is resumed.
+ */
 import { NO_KEY, wireKey } from '../../../protocol/key.ts';
 import { type AnyRecord, type RecordOf, type Rejection, rejection } from '../../../protocol/record.ts';
 import { contextOf } from '../../processing/element-context.ts';

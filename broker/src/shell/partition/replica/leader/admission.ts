@@ -132,7 +132,8 @@ export class Admission {
     return new Promise((resolve) => {
       const id = this.#parts.requests.add(resolve, signal, requestId);
       if (isWatch(command) && this.#queues.committed.processUnwritten(command, id)) return;
-      // A worker waits only briefly for a report, and an outcome that overtook it would make the engine reject it.
+      // A progress report gets the priority of a job's outcome. Its worker waits only briefly for it, and if the outcome overtook the
+      // report, the engine would reject the report.
       const endsWork = exempt === true || command.valueType === 'JOB_PROGRESS';
       this.#queues.inbox.add({ command, requestId: id, bytes, endsWork, keepsSealed });
       this.#queues.committed.forecast.waiting(command);

@@ -1,4 +1,7 @@
-/** Keeps readable values for sealed variables out of the log. A rejection by the engine would come too late: the log has the command then. */
+/**
+ * Refuses commands that would replace an encrypted ("sealed") variable by a readable value. This happens before they are appended to the
+ * log: a rejection during their processing would come too late, because the log would already have the value.
+ */
 import { replacingVariables, screenedVariables } from '../../../../core/engine/commands/sealed-variables.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import type { Answer } from '../partition.ts';
