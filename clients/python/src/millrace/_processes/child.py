@@ -60,7 +60,7 @@ class _RemoteLease:
     def logged(self, fields: dict[str, object]) -> None:
         self._send(frame("logged", fields))
 
-    def uses(self, job: Job[Any]) -> NoReturn:
+    def operations(self, job: Job[Any]) -> NoReturn:
         raise NonRetryableError(
             f"Expected no durable steps in {job.type!r}, because it runs in a process. "
             "Put them into another handler, which runs this one with job.call"
